@@ -13,7 +13,7 @@
 #include "control/api/efs/model.h"
 #include "control/http/json_text.h"
 #include "control/http/uri.h"
-#include "control/object_store/xml_fields.h"
+#include "control/http/xml_fields.h"
 #include "proto/replication.pb.h"
 
 namespace openefs::control {

@@ -173,9 +173,6 @@ absl::StatusOr<Credentials> FindCredentials(const KmsSettings& settings) {
   if (!FromEnvironment("AWS_SECRET_ACCESS_KEY").empty()) {
     return IncompleteCredentials("the environment", "AWS_ACCESS_KEY_ID");
   }
-  if (!FromEnvironment("AWS_WEB_IDENTITY_TOKEN_FILE").empty()) {
-    return UnsupportedCredentials("the environment", "AWS_WEB_IDENTITY_TOKEN_FILE");
-  }
   return absl::NotFoundError(
       absl::StrCat(keys.status().message(), "; AWS_ACCESS_KEY_ID is not set"));
 }

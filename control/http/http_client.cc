@@ -14,6 +14,16 @@ namespace openefs::control {
 namespace {
 
 constexpr long kConnectMs = 3'000;
+// libcurl's timeouts include the lookup of a name. The C library waits 5 s for each name server
+// that is down, and has at most three.
+constexpr long kNameLookupMs = 11'000;
+
+long LookupAllowanceMs(const std::string& origin) {
+  const std::string_view host = std::string_view(origin).substr(origin.find("//") + 2);
+  const bool is_address = host.starts_with('[') || host.starts_with("localhost") ||
+                          host.find_first_not_of("0123456789.:") == std::string_view::npos;
+  return is_address ? 0 : kNameLookupMs;
+}
 
 // Where distributions keep the certificates that they trust. A bundled libcurl knows only the place
 // of the system that built it.
@@ -83,6 +93,7 @@ absl::StatusOr<HttpResponse> HttpClient::Send(const std::string& origin,
   HttpResponse answer;
   ResponseBody body{answer.body, options_.max_response_bytes};
   char error[CURL_ERROR_SIZE] = {};
+  const long lookup_ms = LookupAllowanceMs(origin);
   curl_easy_reset(curl_);  // the connection stays
   curl_easy_setopt(curl_, CURLOPT_URL, url.c_str());
   curl_easy_setopt(curl_, CURLOPT_PROTOCOLS_STR, "http,https");
@@ -105,8 +116,8 @@ absl::StatusOr<HttpResponse> HttpClient::Send(const std::string& origin,
     curl_easy_setopt(curl_, CURLOPT_CAPATH, nullptr);
   }
   curl_easy_setopt(curl_, CURLOPT_NOSIGNAL, 1L);
-  curl_easy_setopt(curl_, CURLOPT_CONNECTTIMEOUT_MS, kConnectMs);
-  curl_easy_setopt(curl_, CURLOPT_TIMEOUT_MS, static_cast<long>(options_.timeout_ms));
+  curl_easy_setopt(curl_, CURLOPT_CONNECTTIMEOUT_MS, kConnectMs + lookup_ms);
+  curl_easy_setopt(curl_, CURLOPT_TIMEOUT_MS, static_cast<long>(options_.timeout_ms) + lookup_ms);
   curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_LIMIT, 1L);
   curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_TIME, static_cast<long>(options_.stall_timeout_s));
   curl_easy_setopt(curl_, CURLOPT_BUFFERSIZE, 256L << 10);

@@ -13,7 +13,7 @@
 namespace openefs::control {
 
 struct HttpClientOptions {
-  int64_t timeout_ms = 5'000;    // of a whole request
+  int64_t timeout_ms = 5'000;    // of a whole request, beside the lookup of a name
   int64_t stall_timeout_s = 60;  // without any bytes in either direction
   size_t max_response_bytes = size_t{64} << 10;
   std::string ca_pem = {};  // trusted certificates, instead of a file of them

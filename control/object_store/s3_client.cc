@@ -14,8 +14,8 @@
 #include "common/random.h"
 #include "common/sigv4.h"
 #include "common/text.h"
+#include "control/http/xml_fields.h"
 #include "control/object_store/object_store.h"
-#include "control/object_store/xml_fields.h"
 
 namespace openefs::control {
 namespace {
@@ -27,6 +27,10 @@ constexpr int kMaxS3Redirects = 5;
 // Lets a pack pass a link of 1 Mbit/s. A dead connection hits the stall timeout much earlier.
 constexpr int64_t kS3TimeoutMs = 15 * 60'000;
 constexpr size_t kMaxS3MessageBytes = 300;
+
+bool IsExpiredToken(const std::string& code) {
+  return code == "ExpiredToken" || code == "TokenRefreshRequired";
+}
 
 // UNAVAILABLE means that a retry may help.
 absl::StatusCode CodeOfS3Error(int status, const std::string& code) {
@@ -40,7 +44,8 @@ absl::StatusCode CodeOfS3Error(int status, const std::string& code) {
                                         "IncompleteBody",   "InternalError",
                                         "OperationAborted", "RequestTimeout",
                                         "SlowDown",         "XAmzContentSHA256Mismatch"};
-  if (status >= 500 || status == 408 || status == 429 || std::ranges::count(kTransient, code) > 0)
+  if (status >= 500 || status == 408 || status == 429 || std::ranges::count(kTransient, code) > 0 ||
+      IsExpiredToken(code))
     return absl::StatusCode::kUnavailable;
   return status == 401 || status == 403 ? absl::StatusCode::kPermissionDenied
                                         : absl::StatusCode::kFailedPrecondition;
@@ -183,7 +188,10 @@ absl::StatusOr<HttpResponse> S3Client::SignAndSend(S3Request& request, const S3U
   std::unique_ptr<HttpClient> connection = TakeConnection();
   absl::StatusOr<HttpResponse> response = connection->Send(url.origin, http);
   request.body.swap(http.body);
+  const bool has_expired = response.ok() && response->status / 100 == 4 &&
+                           IsExpiredToken(XmlFields(response->body).First("/Error/Code"));
   MutexLock lock(mu_);
+  if (has_expired) machine_role_.Discard(*credentials);
   if (response.ok()) idle_connections_.push_back(std::move(connection));
   return response;
 }

@@ -6,7 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
-#include "control/object_store/xml_fields.h"
+#include "control/http/xml_fields.h"
 
 namespace openefs::control {
 namespace {

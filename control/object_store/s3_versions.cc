@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
-#include "control/object_store/xml_fields.h"
+#include "control/http/xml_fields.h"
 
 namespace openefs::control {
 namespace {

@@ -108,8 +108,10 @@ absl::StatusOr<json::object> KmsClient::Call(const std::string& action,
   const absl::StatusOr<HttpResponse> answer = http_.Send(settings_.endpoint, request);
   if (!answer.ok()) return answer.status();
   json::object body = ObjectIn(answer->body);
-  if (answer->status != 200 || body.empty()) return StatusOf(*answer, body);
-  return body;
+  if (answer->status == 200 && !body.empty()) return body;
+  absl::Status refusal = StatusOf(*answer, body);
+  if (KmsErrorOf(refusal) == "ExpiredTokenException") instance_.Discard(*credentials);
+  return refusal;
 }
 
 }  // namespace openefs::control

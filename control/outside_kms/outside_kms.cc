@@ -185,6 +185,8 @@ void OutsideKms::Take(const Question& question, absl::StatusOr<std::string> answ
     return std::any_of(ring.data_keys.begin(), ring.data_keys.end(),
                        [&](const auto& each) { return holds(each.second); });
   };
+  const std::optional<int64_t> missing_since_ms = ring.missing_since_ms;
+  if (!absl::IsUnavailable(answer.status())) ring.missing_since_ms.reset();
   const bool was_in_doubt = std::exchange(ring.in_doubt, false);
   switch (answer.status().code()) {
     case absl::StatusCode::kFailedPrecondition:
@@ -199,8 +201,10 @@ void OutsideKms::Take(const Question& question, absl::StatusOr<std::string> answ
       ring.ask_ms = key.asked_ms;
       return;
     case absl::StatusCode::kNotFound:
-      return TakeWord(question.subject, &ring,
-                      absl::DataLossError(absl::StrCat(where, " has deleted its key: ", message)));
+      // A key that was refused until now has been waiting for its deletion.
+      return TakeNotFound(question.subject, &ring,
+                          missing_since_ms.value_or(ring.word.ok() ? key.asked_ms : INT64_MIN / 2),
+                          message);
     case absl::StatusCode::kDataLoss:
       answer = absl::DataLossError(absl::StrCat("its data key is damaged: ", message));
       break;
@@ -225,6 +229,23 @@ void OutsideKms::Take(const Question& question, absl::StatusOr<std::string> answ
   const bool keeps_word =
       !key.opened.ok() && any_key([](const DataKey& other) { return other.opened.ok(); });
   TakeWord(question.subject, &ring, keeps_word ? ring.word : absl::OkStatus());
+}
+
+// AWS KMS is eventually consistent, and may not find a new key for some minutes. Meanwhile clients
+// wait, as for a disabled key, instead of getting errors.
+void OutsideKms::TakeNotFound(const Subject& subject, KeyRing* ring, int64_t since_ms,
+                              const std::string& message) {
+  constexpr int64_t kChecksUntilDeleted = 10;
+  const std::string where = absl::StrCat("the KMS at ", settings_.endpoint);
+  ring->missing_since_ms = since_ms;
+  if (NowMs() - since_ms >= kChecksUntilDeleted * settings_.check_seconds * 1'000) {
+    return TakeWord(subject, ring,
+                    absl::DataLossError(absl::StrCat(where, " has deleted its key: ", message)));
+  }
+  const int64_t pause_ms = std::clamp(NowMs() - since_ms, kFirstPauseMs, kLongestPauseMs);
+  ring->ask_ms = std::min(ring->ask_ms, NowMs() + pause_ms);
+  TakeWord(subject, ring,
+           absl::UnavailableError(absl::StrCat(where, " does not find its key: ", message)));
 }
 
 // A disabled key stops all of its file systems at once, however long their own checks are queued.

@@ -61,6 +61,8 @@ class OutsideKms final : public metadata::KeyService {
     // A version was refused that was never opened, perhaps because it is damaged. One that was
     // opened is asked for next, and speaks for the file system.
     bool in_doubt = false;
+    // Since when the KMS has not found the key. Unset: its last word was another.
+    std::optional<int64_t> missing_since_ms;
   };
   struct Question {
     Subject subject;
@@ -76,6 +78,8 @@ class OutsideKms final : public metadata::KeyService {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void RefuseAllUnder(const std::string& master_key, const absl::Status& word)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void TakeNotFound(const Subject& subject, KeyRing* ring, int64_t since_ms,
+                    const std::string& message) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void TakeSilence(const absl::Status& why) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const KmsSettings settings_;

@@ -1,4 +1,4 @@
-"""A KMS with a key policy and an instance metadata service, both on one loopback port."""
+"""A KMS with a key policy, STS and an instance metadata service, all on one loopback port."""
 
 import base64
 import http.server
@@ -6,8 +6,12 @@ import json
 import os
 import re
 import threading
+import urllib.parse
 
 ROLES = "/latest/meta-data/iam/security-credentials/"
+WEB_IDENTITY = """<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
+<AccessKeyId>WEB</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>{}</SessionToken>
+<Expiration>2100-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>"""
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -31,7 +35,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             "AccessKeyId": "ROLE", "SecretAccessKey": "s", "Token": "role", "Expiration": "2100-01-01T00:00:00Z"})
 
     def do_POST(self):
-        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        text = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        if text.startswith("Action=AssumeRoleWithWebIdentity"):
+            return self.answer(200, WEB_IDENTITY.format(*urllib.parse.parse_qs(text)["WebIdentityToken"]))
+        body = json.loads(text)
         if body["KeyId"] == "alias/whoami":
             signer = re.search("Credential=([^/]*)", self.headers["Authorization"])[1]
             self.server.signers.append((signer, self.headers["X-Amz-Security-Token"]))
@@ -40,6 +47,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.server.checked.append(file_system)
         if file_system in self.server.denied:
             return self.answer(400, {"__type": "AccessDeniedException"})
+        if file_system in self.server.not_found:
+            return self.answer(400, {"__type": "NotFoundException"})
         key = body.get("CiphertextBlob") or base64.b64encode(os.urandom(32)).decode()
         self.answer(200, {"KeyId": "arn:aws:kms:us-east-1:111122223333:key/1", "CiphertextBlob": key, "Plaintext": key})
 
@@ -49,6 +58,7 @@ class AwsMock(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.denied = set()  # file systems
+        self.not_found = set()  # the same
         self.checked = []  # the file system of each request
         self.signers = []  # access key and token of each request for alias/whoami
         self.metadata_requests = 0

@@ -59,7 +59,7 @@ UNLIKE_BOTOCORE = [
     ("has no AWS_ACCESS_KEY_ID", dict(AWS_SECRET_ACCESS_KEY="s")),
     ("sets role_arn", dict(config="[default]\nrole_arn = arn:aws:iam::111122223333:role/files\n")),
     ("sets credential_process", dict(credentials="[default]\ncredential_process = false\n")),
-    ("sets AWS_WEB_IDENTITY_TOKEN_FILE", dict(AWS_WEB_IDENTITY_TOKEN_FILE="token")),
+    ("AWS_ROLE_ARN is not", dict(AWS_WEB_IDENTITY_TOKEN_FILE="token")),
 ]
 
 
@@ -111,6 +111,23 @@ class KmsAccessTest(unittest.TestCase):
                 self.assertNotIn("TOPSECRET", said)
                 if not signer:
                     self.assertIn(expected, said)
+
+    def test_web_identity(self):
+        with tempfile.NamedTemporaryFile("w") as token:
+            print("a token", file=token, flush=True)
+            with self.host(AWS_WEB_IDENTITY_TOKEN_FILE=token.name, AWS_ROLE_ARN="arn:aws:iam::111122223333:role/files",
+                           AWS_ENDPOINT_URL_STS=self.aws.url):
+                self.aws.signers, self.aws.metadata_requests = [], 0
+                self.dev.run("fs", "create", "refused")
+        self.assertEqual((self.aws.signers, self.aws.metadata_requests), ([("WEB", "a token")], 0))
+
+    def test_a_key_that_is_briefly_not_found_gives_no_errors(self):
+        file_system, client = self.mount_new("d")
+        self.aws.not_found = {file_system}
+        self.addCleanup(self.aws.not_found.clear)
+        self.assertEqual(dev.wait(client.look), nfs.DELAY)
+        self.aws.not_found.clear()
+        dev.wait(lambda: client.look() == nfs.OK)
 
     def mount_new(self, name):
         done = self.dev.run("fs", "create", name)

@@ -9,7 +9,7 @@
 #include "common/mutex.h"
 #include "control/backup_engine/file_walker.h"
 #include "control/backup_engine/verify.h"
-#include "control/object_store/xml_fields.h"
+#include "control/http/xml_fields.h"
 #include "control/repository/chunk_marker.h"
 #include "control/repository/config.h"
 #include "tests/control/backup_engine/forged_point.h"

@@ -129,6 +129,12 @@ TEST_CASE("S3 store: throttled and failed requests are repeated") {
   CHECK_FALSE(CheckSignature(last, authorization, "secret").has_value());
 }
 
+TEST_CASE("S3 store: an expired token is no reason to give up") {
+  ScriptedS3 s3{S3Failure(400, "ExpiredToken"), HttpResponse()};
+  Must(s3.store->Put("packs/a", "bytes"));
+  CHECK(s3.requests().size() == 2);
+}
+
 TEST_CASE("S3 store: a redirected upload keeps its body and checksum, and is signed again") {
   ScriptedS3 there{HttpResponse()};
   const std::string location = there.options.endpoint + "/prefix/a?rk=1";

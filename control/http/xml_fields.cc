@@ -1,4 +1,4 @@
-#include "control/object_store/xml_fields.h"
+#include "control/http/xml_fields.h"
 
 #include <expat.h>
 
