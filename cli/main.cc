@@ -67,6 +67,7 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
   AddClusterAddReplicaCommand(*cluster, exit_code);
   AddClusterReplaceReplicaCommand(*cluster, exit_code);
   AddClusterRemoveReplicaCommand(*cluster, exit_code);
+  AddClusterMirrorCommand(*cluster, exit_code);
   AddClusterRecoverCommand(*cluster, exit_code);
   AddClusterApproveDeletionCommand(*cluster, exit_code);
   AddClusterResumeJobsCommand(*cluster, exit_code);

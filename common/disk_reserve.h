@@ -7,11 +7,17 @@
 
 namespace openefs {
 
+// With less free, the space above the reserve is for clients only.
+constexpr uint64_t KeptBytes(uint64_t capacity_bytes, uint64_t reserve_bytes) {
+  return reserve_bytes + capacity_bytes / 100 * 5;
+}
+
 // Whether the space left above the reserve is for clients only, and not for background jobs. The
 // thresholds differ, so that a disk at the edge does not change its answer with every write.
 constexpr bool IsLowOnSpace(uint64_t free_bytes, uint64_t capacity_bytes, uint64_t reserve_bytes,
                             bool was_low) {
-  return free_bytes < reserve_bytes + capacity_bytes / 100 * (was_low ? 6 : 5);
+  return free_bytes <
+         KeptBytes(capacity_bytes, reserve_bytes) + (was_low ? capacity_bytes / 100 : 0);
 }
 
 // Any thread.

@@ -196,6 +196,15 @@ if(NOT OPENEFS_SANITIZE)
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/browse_test.py $<TARGET_FILE:openefs> -v)
   system_test("cli: S3 region" ${waiting_slots} 600
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_region_test.py $<TARGET_FILE:openefs> -v)
+  set(damage ${CMAKE_CURRENT_SOURCE_DIR}/damage)
+  set(scaled ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled)
+  system_test("cli: flipped bits" ${waiting_slots} 600
+    ${python} ${damage}/flipped_bits_test.py $<TARGET_FILE:openefs> -v Killed Salvage)
+  system_test("cli: lost and full disks" ${waiting_slots} 600 ${python} ${damage}/disks_test.py $<TARGET_FILE:openefs> -v
+    -k root_key_suffice -k another_program_fills_the_only_disk)
+  long_test("damage: flipped bits" env OPENEFS_OFFSETS=10 ${scaled} ${python} ${damage}/flipped_bits_test.py $<TARGET_FILE:openefs> -v)
+  long_test("damage: lost and full disks" ${scaled} ${python} ${damage}/disks_test.py $<TARGET_FILE:openefs> -v)
+  long_test("damage: small files fit back" ${scaled} ${python} ${damage}/small_files_test.py $<TARGET_FILE:openefs> -v)
   openefs_cli_test(audit_test 600)
   openefs_cli_test(copy_access_test 600)
   openefs_cli_test(dns_test 600)

@@ -15,8 +15,10 @@
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/role_certificate.h"
 #include "cli/host/addresses.h"
+#include "cli/host/earlier_host.h"
 #include "cli/host/floating_addresses.h"
 #include "cli/host/host_address.h"
+#include "cli/host/host_mirror.h"
 #include "cli/host/host_options.h"
 #include "cli/host/host_roles.h"
 #include "cli/host/root_key_file.h"
@@ -128,6 +130,7 @@ struct FirstHost {
   MetadataNodeConfig metadata;
   std::vector<SubnetConfig> subnets;
   std::string root_key_file;
+  std::string mirror_dir;
 };
 
 void Complete(const InitOptions& options, const FirstHost& first, HostRole* role,
@@ -138,7 +141,9 @@ void Complete(const InitOptions& options, const FirstHost& first, HostRole* role
   config.lease_seconds = options.lease_seconds;
   config.region = options.region;
   if (NeedsRootKey(config.role)) config.root_key_file = first.root_key_file;
-  config.node_id = config.role == Role::kDataNode ? ++*data_nodes : first.metadata.id;
+  if (config.node_id == 0)
+    config.node_id = config.role == Role::kDataNode ? ++*data_nodes : first.metadata.id;
+  if (config.role == Role::kMetadata) config.mirror_dir = first.mirror_dir;
   if (config.role == Role::kControl) config.subnets = first.subnets;
   if (config.role == Role::kFrontend) {
     config.mount_target_interface =
@@ -210,10 +215,21 @@ absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
   if (absl::Status may = CheckNewRoles(*roles); !may.ok()) return may;
   if (options.hosts == 1) OPENEFS_RETURN_IF_ERROR(CheckHasAllRoles(*roles));
   if (absl::Status apply = CheckInitFlagsApply(options, *roles); !apply.ok()) return apply;
+  OPENEFS_ASSIGN_OR_RETURN(const EarlierHost earlier, RecognizeDisks(options.host, &*roles));
+  if (!earlier.cluster_id.empty()) {
+    first.cluster_id = earlier.cluster_id;
+    OPENEFS_RETURN_IF_ERROR(GiveDisksToRoles(*roles));
+  }
+  if (options.hosts == 1) first.mirror_dir = ChooseMirrorDirectory(*roles);
   const absl::StatusOr<std::string> key = MakeRootKeyForRoles(options.host.config_dir);
   if (!key.ok()) return key.status();
   first.root_key_file = *key;
   if (absl::Status written = WriteRoles(options, first, &*roles); !written.ok()) return written;
+  if (earlier.lacks_metadata) {
+    return absl::FailedPreconditionError(
+        "the configuration is written, but only the mirror has the metadata: run `openefs cluster "
+        "recover`, and then repeat this command");
+  }
   return roles;
 }
 
@@ -389,7 +405,8 @@ void AddClusterInitCommand(CLI::App& cluster, int* exit_code) {
       ->check(CLI::Range(int64_t{1}, control::kMaxTokenMs / kHourMs))
       ->capture_default_str();
   init->add_flag("--keep-root-key", options->keep_root_key,
-                 "Use the existing root-key file in the configuration directory");
+                 "Use the existing root-key file in the configuration directory. With --hosts 1, "
+                 "disks that hold its cluster are served again");
   auto old = std::make_shared<legacy::InitOptions>();
   init->add_option("--metadata", old->metadata,
                    "Legacy form, WITHOUT ENCRYPTION, instead of --az: AZ=HOST[:PORT] of each first "
@@ -403,6 +420,7 @@ void AddClusterInitCommand(CLI::App& cluster, int* exit_code) {
     if (old->metadata.empty()) {
       if (init->count("--az") == 0) throw CLI::RequiredError("--az");
       options->host.given_flags = GivenFlags(*init);
+      options->host.adopts = options->keep_root_key && options->hosts == 1;
       *exit_code = RunClusterInit(*options);
       return;
     }

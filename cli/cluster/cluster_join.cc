@@ -17,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/cluster/first_mount.h"
+#include "cli/cluster/second_disk.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/id_file.h"
 #include "cli/connection/metadata_members.h"
@@ -175,6 +176,13 @@ class Join {
   absl::Status Run() {
     if (absl::Status prepared = Prepare(); !prepared.ok()) return prepared;
     if (absl::Status known = RestoreMembersFiles(roles_, token_); !known.ok()) return known;
+    const auto new_disk = std::ranges::find_if(roles_, [](const HostRole& role) {
+      return role.config.role == Role::kDataNode && !role.written;
+    });
+    const bool has_metadata = FindHostRole(roles_, Role::kMetadata) != nullptr;
+    // A host whose metadata node is away is no single host that serves.
+    if (new_disk != roles_.end() && has_metadata)
+      PlanSecondDisk(options_.host, roles_, *new_disk).IgnoreError();
     if (absl::Status enrolled = EnrolNew(); !enrolled.ok()) return enrolled;
     if (absl::Status taken = TakeMetadata(); !taken.ok()) return taken;
     if (auto apply = CheckHostFlagsApply(options_.host, roles_); !apply.ok()) return apply;

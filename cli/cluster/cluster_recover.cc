@@ -1,7 +1,5 @@
-// `openefs cluster recover`: revives metadata groups without a quorum from this host's replicas.
-#include <sys/stat.h>
-#include <unistd.h>
-
+// `openefs cluster recover`: revives metadata groups without a quorum from this host's replicas,
+// after mending those if they are damaged.
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <map>
@@ -14,15 +12,22 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "cli/cluster/local_repair.h"
+#include "cli/connection/cluster_connection.h"
 #include "cli/connection/command_audit.h"
 #include "cli/connection/role_security.h"
+#include "cli/host/host_mirror.h"
 #include "cli/input/command.h"
 #include "cli/input/confirm.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
+#include "common/assign_or_return.h"
+#include "common/log.h"
+#include "common/return_if_error.h"
 #include "control/audit/pending_events.h"
 #include "control/nodes/metadata_nodes.h"
+#include "metadata/mirror/node_files.h"
 #include "metadata/rules.h"
 #include "metadata/service/offline_recovery.h"
 #include "proto/efs_keys.h"
@@ -36,33 +41,24 @@ struct RecoverOptions {
   bool dry_run = false;
   bool force = false;
   bool yes = false;
+  bool salvage = false;
 };
 
 // The replicas of one group on the nodes that answer.
 using PeerReplicas = std::map<NodeId, pb::MetadataNodeStatus::Group>;
 
-absl::StatusOr<metadata::OfflineRecovery> OpenStoppedNode(const RoleConfig& config) {
-  struct stat directory = {};
-  if (::stat(config.data_dir.c_str(), &directory) == 0 && directory.st_uid != ::geteuid()) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("run this command as the owner of ", config.data_dir,
-                     " (sudo -u openefs), or the node could not read the new files"));
-  }
-  const absl::StatusOr<RootKeyPtr> root_key = LoadRootKey(config.root_key_file);
-  if (!root_key.ok()) return root_key.status();
+absl::StatusOr<metadata::OfflineRecovery> OpenStoppedNode(const RoleConfig& config,
+                                                          const RootKeyPtr& root_key) {
   metadata::MetadataServiceOptions options;
   options.node_id = config.node_id;
   options.az = config.az;
   options.directory = config.data_dir;
   options.cluster_id = config.cluster_id;
-  options.root_key = *root_key;
+  options.root_key = root_key;
   for (const auto& node : config.metadata_nodes) {
     if (node.id == config.node_id) options.address = node.address;
   }
-  auto node = metadata::OfflineRecovery::Open(options, SystemClock::Get());
-  if (!absl::IsAlreadyExists(node.status())) return node;
-  return absl::FailedPreconditionError(
-      absl::StrCat(node.status().message(), "; stop this metadata node first"));
+  return metadata::OfflineRecovery::Open(options, SystemClock::Get());
 }
 
 absl::StatusOr<std::map<GroupId, PeerReplicas>> SurveyPeers(const RoleConfig& config,
@@ -146,6 +142,10 @@ absl::Status ReviewGroup(const metadata::OfflineRecovery& node, GroupId group,
     if (peer.is_leader()) return absl::AbortedError(absl::StrCat("node ", id, " leads it"));
   }
   const absl::StatusOr<metadata::SurvivingReplica> own = node.Inspect(group);
+  if (absl::IsDataLoss(own.status())) {
+    return absl::DataLossError(
+        absl::StrCat(own.status().message(), ". If no node has an intact replica, add --salvage"));
+  }
   if (!own.ok()) return own.status();
   if (own->last_index == 0) return absl::NotFoundError("this node's replica is empty");
   const NodeId self = node.identity().node_id();
@@ -164,6 +164,19 @@ absl::Status RecoverGroups(metadata::OfflineRecovery& node, const std::vector<Gr
     if (absl::Status done = node.Recover(group); !done.ok()) return done;
     std::printf("group %u is recovered\n", group);
   }
+  return absl::OkStatus();
+}
+
+void PrintStepsOfSingleHost() {
+  std::puts(
+      "Next:\n"
+      "  1. Run `systemctl restart openefs.target`, and remount clients: they may cache lost "
+      "changes.\n"
+      "  2. Run `openefs fsck --data --files`, which names the files that cannot be read.\n"
+      "  3. Run `openefs cluster status`.");
+}
+
+void PrintStepsOfCluster() {
   std::puts(
       "Next:\n"
       "  1. Start this metadata node. Old members that are up rebuild from it.\n"
@@ -175,7 +188,6 @@ absl::Status RecoverGroups(metadata::OfflineRecovery& node, const std::vector<Gr
       "  5. Run `openefs cluster status`. Replicas and backups may hold the lost changes, and "
       "keep\n"
       "     them until you decide (docs/operators/recovery.md).");
-  return absl::OkStatus();
 }
 
 // The audit log may be in a group that has no quorum, so the event waits for the node to start.
@@ -198,18 +210,36 @@ absl::Status RecoverAndAudit(metadata::OfflineRecovery& node, const RoleConfig& 
   return recovered;
 }
 
+// No other node has a replica to compare with or to erase.
+absl::Status RecoverSingleHost(metadata::OfflineRecovery& node, const RoleConfig& config,
+                               const std::set<GroupId>& groups) {
+  OPENEFS_RETURN_IF_ERROR(RecoverAndAudit(node, config, {groups.begin(), groups.end()}, false));
+  PrintStepsOfSingleHost();
+  return absl::OkStatus();
+}
+
 absl::Status RunRecover(const RecoverOptions& options) {
   const absl::StatusOr<RoleConfig> config = LoadRoleConfig(Role::kMetadata, options.config);
   if (!config.ok()) return config.status();
-  auto node = OpenStoppedNode(*config);
+  OPENEFS_ASSIGN_OR_RETURN(const RootKeyPtr root_key, LoadRootKey(config->root_key_file));
+  OPENEFS_RETURN_IF_ERROR(BecomeOwnerOfNode(*config, !options.dry_run));
+  OPENEFS_ASSIGN_OR_RETURN(
+      const LocalRepair repair,
+      RepairLocalNode(*config, root_key, {options.salvage, options.dry_run, options.yes}));
+  if (repair.was_needed && options.dry_run) return absl::OkStatus();
+  auto node = OpenStoppedNode(*config, root_key);
   if (!node.ok()) return node.status();
+  if (repair.was_needed && !repair.has_peers)
+    return RecoverSingleHost(*node, *config, repair.to_recover);
   auto peers = SurveyPeers(*config, node->identity());
   if (!peers.ok()) return peers.status();
   std::vector<GroupId> chosen;
   for (const GroupId group : options.groups.empty() ? node->Groups() : options.groups) {
     if (absl::c_linear_search(chosen, group)) continue;
     std::printf("group %u%s\n", group, group == kSystemGroup ? " (system)" : "");
-    const absl::Status fit = ReviewGroup(*node, group, (*peers)[group], options.force);
+    const absl::Status fit = ReviewGroup(
+        *node, group, (*peers)[group],
+        options.force || (repair.to_recover.contains(group) && (*peers)[group].empty()));
     if (fit.ok()) {
       chosen.push_back(group);
     } else {
@@ -217,15 +247,21 @@ absl::Status RunRecover(const RecoverOptions& options) {
     }
     std::fflush(stdout);
   }
-  if (chosen.empty()) return absl::FailedPreconditionError("no group to recover on this node");
+  if (chosen.empty()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("no group to recover on this node",
+                     repair.has_peers ? "" : "; start it with `systemctl start openefs-metadata`"));
+  }
   std::printf(
       "\nNode %u becomes the only voter of group%s %s. Every other replica is ERASED and rebuilt\n"
       "when it reaches this node. If a node that does not answer can be started, do that "
       "instead.\n",
       config->node_id, chosen.size() == 1 ? "" : "s", absl::StrJoin(chosen, ", ").c_str());
   if (options.dry_run) return absl::OkStatus();
-  const absl::Status confirmed = options.yes ? absl::OkStatus() : ConfirmByTyping("recover");
-  return confirmed.ok() ? RecoverAndAudit(*node, *config, chosen, options.force) : confirmed;
+  if (!options.yes) OPENEFS_RETURN_IF_ERROR(ConfirmByTyping("recover"));
+  OPENEFS_RETURN_IF_ERROR(RecoverAndAudit(*node, *config, chosen, options.force));
+  repair.has_peers ? PrintStepsOfCluster() : PrintStepsOfSingleHost();
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -233,16 +269,26 @@ absl::Status RunRecover(const RecoverOptions& options) {
 void AddClusterRecoverCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<RecoverOptions>();
   CLI::App* recover = cluster.add_subcommand(
-      "recover", "Recover metadata groups that lost their quorum, from this host's stopped node");
+      "recover",
+      "Recover metadata that is damaged or has lost its quorum, from this host's stopped node");
+  options->config = HostConfigDirectory() + "/metadata.yaml";
+  if (metadata::FileExists(options->config + kStoppedSuffix)) options->config += kStoppedSuffix;
   recover->add_option("--config", options->config, "Configuration of the stopped metadata node")
-      ->required();
+      ->capture_default_str();
+  recover->add_flag("--salvage", options->salvage,
+                    "If no copy of a store is intact, keep what can be read and name the rest");
   recover->add_option("--group", options->groups, "Only these groups (default: all that need it)");
   recover->add_flag("--dry-run", options->dry_run, "Only show the replicas and what may be lost");
   recover->add_flag("--force", options->force,
                     "Use this replica even if a better one or a quorum seems to exist");
   recover->add_flag("--yes", options->yes, "Do not ask for confirmation");
   recover->callback([options, exit_code] {
-    const absl::Status status = RunRecover(*options);
+    SetLogLevel(LogLevel::kError);
+    absl::Status status = RunRecover(*options);
+    if (absl::IsAlreadyExists(status)) {
+      status = absl::FailedPreconditionError(
+          absl::StrCat(status.message(), "; stop this metadata node first"));
+    }
     *exit_code = status.ok() ? 0 : ReportError(status);
   });
 }

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "cli/cluster/damage_report.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/remote_blobs.h"
 #include "cli/input/command.h"
@@ -54,6 +55,7 @@ struct FsckOptions {
   ClusterLocation location;
   NodeId node = 0;  // 0: all
   bool data = false;
+  bool files = false;
 };
 
 // Collects what the program ends with.
@@ -303,7 +305,13 @@ int CheckBlobData(const FsckOptions& options) {
         static_cast<int>(kBlobOrphanMs / 3'600'000));
   }
   SafePrintf("%s\n", Verdict(*check));
-  if (check->lacking + check->vacant > 0) return kProblems;
+  std::fflush(stdout);
+  absl::StatusOr<bool> has_damaged_files = false;
+  if (options.files || check->unreadable > 0)
+    has_damaged_files = ReportDamagedFiles(*cluster->client, *check);
+  if (!has_damaged_files.ok()) (void)ReportError(has_damaged_files.status());
+  if (check->lacking + check->vacant > 0 || has_damaged_files.value_or(false)) return kProblems;
+  if (!has_damaged_files.ok()) return kNotChecked;
   const bool heard_all = std::all_of(check->unheard.begin(), check->unheard.end(),
                                      [](const auto& node) { return node.second == 0; });
   return heard_all ? kClean : kNotChecked;
@@ -342,6 +350,10 @@ void AddFsckCommand(CLI::App& app, int* exit_code) {
                  "Check file data instead: find missing fragments and queue them for repair")
       ->excludes(store)
       ->excludes(node);
+  fsck->add_flag(
+          "--files", options->files,
+          "With --data: also name the files that lost data in a salvage or a partial restore")
+      ->needs("--data");
   fsck->callback([fsck, options, exit_code] {
     // A store may be of any cluster, so this host's configuration says nothing about it.
     if (!options->store.empty() && fsck->count("--config") == 0) options->location.config.clear();

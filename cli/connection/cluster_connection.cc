@@ -49,9 +49,7 @@ absl::Status Find(const ClusterLocation& location, ClusterConnection& cluster) {
 // The configuration of a role of this host that may administer the cluster. Empty: there is none.
 // One that this user may not look at counts, so that the error names the cause.
 std::string FindHostConfig() {
-  const char* const chosen = std::getenv("OPENEFS_CONFIG_DIR");
-  const std::filesystem::path directory =
-      chosen != nullptr && *chosen != 0 ? chosen : "/etc/openefs";
+  const std::filesystem::path directory = HostConfigDirectory();
   for (const char* name : {"control.yaml", "metadata.yaml"}) {
     std::error_code unreadable;
     if (std::filesystem::exists(directory / name, unreadable) || unreadable)
@@ -61,6 +59,11 @@ std::string FindHostConfig() {
 }
 
 }  // namespace
+
+std::string HostConfigDirectory() {
+  const char* const chosen = std::getenv("OPENEFS_CONFIG_DIR");
+  return chosen != nullptr && *chosen != 0 ? chosen : "/etc/openefs";
+}
 
 void AddClusterLocationOptions(CLI::App& command, ClusterLocation* location) {
   command.add_option(

@@ -38,4 +38,7 @@ absl::StatusOr<control::ReplicaAdmin> ConnectToReplicas(const ClusterLocation& l
 // Prints a line if groups 0 and 1 have fewer than three voters.
 void WarnOfFewVoters(const control::MetadataNodes& nodes);
 
+// $OPENEFS_CONFIG_DIR, or else /etc/openefs.
+std::string HostConfigDirectory();
+
 }  // namespace openefs::cli

@@ -1,7 +1,13 @@
 // `openefs datanode`: one data node.
+#include <sys/stat.h>
+
 #include <CLI/CLI.hpp>
+#include <algorithm>
+#include <filesystem>
+#include <optional>
 #include <utility>
 
+#include "cli/daemon/ballast.h"
 #include "cli/daemon/data_node_agent.h"
 #include "cli/daemon/mount_watch.h"
 #include "cli/daemon/role_process.h"
@@ -9,10 +15,39 @@
 #include "cli/input/command.h"
 #include "common/calls/channel.h"
 #include "common/config/storage_classes.h"
+#include "common/host_port.h"
 #include "datastore/node/data_node.h"
 
 namespace openefs::cli {
 namespace {
+
+constexpr uint64_t kDataNodeBallastBytes = uint64_t{16} << 20;
+
+// The metadata disk has the file of the members, and the mirror of a cluster that began on this
+// host may be on any of its data disks.
+bool MayShareDiskWithMetadata(const RoleConfig& config, const std::string& disk) {
+  if (config.members_file.empty()) return false;
+  if (config.metadata_nodes.size() == 1 &&
+      HostIn(config.metadata_nodes.front().address) == HostIn(config.calls_advertise))
+    return true;
+  struct stat own {};
+  struct stat state {};
+  return ::stat(disk.c_str(), &own) == 0 &&
+         ::stat(std::filesystem::path(config.members_file).parent_path().c_str(), &state) == 0 &&
+         own.st_dev == state.st_dev;
+}
+
+// Such a data node stops first, so that removals and backups still have room for their metadata.
+uint64_t BytesLeftToMetadata(const RoleConfig& config) {
+  constexpr uint64_t kMostBytes = uint64_t{1} << 30;
+  std::error_code unknown;
+  const std::filesystem::path directory(config.data_dir);
+  const std::string disk =
+      std::filesystem::exists(directory, unknown) ? directory : directory.parent_path();
+  const uint64_t capacity = std::filesystem::space(disk, unknown).capacity;
+  if (unknown || !MayShareDiskWithMetadata(config, disk)) return 0;
+  return std::min(kMostBytes, (capacity - std::min(capacity, config.reserve_bytes)) / 4);
+}
 
 class DataNodeRole final : public RunningRole {
  public:
@@ -30,7 +65,8 @@ class DataNodeRole final : public RunningRole {
     options.index_directory = config.index_dir;
     options.cluster_id = config.cluster_id;
     options.segment_bytes = config.segment_bytes;
-    options.reserve_bytes = config.reserve_bytes;
+    ballast_.emplace(config.data_dir, config.reserve_bytes, kDataNodeBallastBytes);
+    options.reserve_bytes = ballast_->remaining_reserve() + BytesLeftToMetadata(config);
     options.watch_disk = true;
     mount_watch_ = std::make_unique<MountWatch>(config.data_dir);
     if (!config.index_dir.empty()) index_watch_ = std::make_unique<MountWatch>(config.index_dir);
@@ -59,6 +95,7 @@ class DataNodeRole final : public RunningRole {
   }
 
  private:
+  std::optional<Ballast> ballast_;
   std::unique_ptr<MountWatch> mount_watch_;
   std::unique_ptr<MountWatch> index_watch_;
   std::unique_ptr<datastore::DataNode> node_;

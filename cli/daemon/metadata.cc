@@ -1,7 +1,10 @@
 // `openefs metadata`: one metadata replica.
 #include <CLI/CLI.hpp>
+#include <atomic>
+#include <optional>
 #include <utility>
 
+#include "cli/daemon/ballast.h"
 #include "cli/daemon/readiness_checks.h"
 #include "cli/daemon/role_process.h"
 #include "cli/daemon/shutdown.h"
@@ -27,6 +30,8 @@ namespace {
 // Clients wait for a new leader as long as a hand-over takes, a few milliseconds; without a
 // successor that is up to date there is nothing to wait for.
 constexpr int64_t kHandOverMs = 2'000;
+// A start replays the log, and flushes the stores meanwhile.
+constexpr uint64_t kMetadataBallastBytes = uint64_t{64} << 20;
 
 class MetadataRole final : public RunningRole {
  public:
@@ -50,6 +55,8 @@ class MetadataRole final : public RunningRole {
     MutexLock lock(mu_);
     return failure_;
   }
+
+  bool WantsRestart() const override { return wants_restart_; }
 
   absl::Status Start(const RoleConfig& config, const calls::SecurityPtr& security) {
     std::map<NodeId, std::string> peers;
@@ -77,7 +84,12 @@ class MetadataRole final : public RunningRole {
     options.read_leases = config.read_leases;
     options.cache_bytes = config.metadata_cache_bytes;
     options.fsck_memory_bytes = config.fsck_memory_bytes;
-    options.reserve_bytes = config.reserve_bytes;
+    ballast_.emplace(config.data_dir, config.reserve_bytes, kMetadataBallastBytes);
+    options.reserve_bytes = ballast_->remaining_reserve();
+    options.mirror_directory = config.mirror_dir;
+    options.on_restart_needed = [this] {
+      if (!wants_restart_.exchange(true)) RequestShutdown();
+    };
     options.on_fatal = [this](const absl::Status& why) { Fail(why); };
     server_ = calls::MakeServer(security);
     transport_ = replication::MakeRemoteTransport(server_.get(), config.node_id, peers, security);
@@ -155,6 +167,9 @@ class MetadataRole final : public RunningRole {
     }
     RequestShutdown();
   }
+
+  std::optional<Ballast> ballast_;
+  std::atomic<bool> wants_restart_ = false;
 
   mutable Mutex mu_;
   absl::Status failure_ ABSL_GUARDED_BY(mu_);

@@ -44,20 +44,25 @@ absl::Status RunRole(const RoleConfig& config, bool waits, const StartRole& star
   if (!security.ok()) return security.status();
   std::optional<control::RevocationSaver> revocations;
   if (*security != nullptr) revocations.emplace(config.certificate, *security);
-  absl::StatusOr<std::unique_ptr<RunningRole>> role = start(config, *security);
-  while (waits && absl::IsUnavailable(role.status())) {
-    Log(LogLevel::kWarning, "cli.start_waits", {{"why", std::string(role.status().message())}});
-    if (ShutdownSignalledWithin(kStartAgainMs)) return absl::OkStatus();
-    role = start(config, *security);
+  while (true) {
+    absl::StatusOr<std::unique_ptr<RunningRole>> role = start(config, *security);
+    if (waits && absl::IsUnavailable(role.status())) {
+      Log(LogLevel::kWarning, "cli.start_waits", {{"why", std::string(role.status().message())}});
+      if (ShutdownSignalledWithin(kStartAgainMs)) return absl::OkStatus();
+      continue;
+    }
+    if (!role.ok()) return role.status();
+    const auto renewal = Renew(config, *security);
+    std::optional<metrics::ReadinessMonitor> readiness;
+    if (metrics != nullptr)
+      readiness.emplace(RoleName(config.role),
+                        std::bind_front(&RunningRole::Readiness, role->get()));
+    Log(LogLevel::kInfo, "cli.serving",
+        {{"role", RoleName(config.role)}, {"node", config.node_id}});
+    WaitForShutdownSignal();
+    if (!(*role)->WantsRestart()) return (*role)->Failure();
+    Log(LogLevel::kWarning, "cli.restarting", {{"role", RoleName(config.role)}});
   }
-  if (!role.ok()) return role.status();
-  const auto renewal = Renew(config, *security);
-  std::optional<metrics::ReadinessMonitor> readiness;
-  if (metrics != nullptr)
-    readiness.emplace(RoleName(config.role), std::bind_front(&RunningRole::Readiness, role->get()));
-  Log(LogLevel::kInfo, "cli.serving", {{"role", RoleName(config.role)}, {"node", config.node_id}});
-  WaitForShutdownSignal();
-  return (*role)->Failure();
 }
 
 int LoadAndRun(Role role, const std::string& file, bool waits, const StartRole& start) {

@@ -25,6 +25,7 @@ struct HostOptions {
   std::string config_dir = "/etc/openefs";
   std::string data_dir = "/var/lib/openefs";
   bool no_start = false;
+  bool adopts = false;                // directories that hold a node are taken as they are
   int64_t patience_s = 120;           // for each role to serve
   std::set<std::string> given_flags;  // such as "--disk"
 };

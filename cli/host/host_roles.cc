@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/host/addresses.h"
 #include "cli/host/drop_in.h"
+#include "cli/host/earlier_host.h"
 #include "cli/host/host_address.h"
 #include "cli/host/root_key_file.h"
 #include "common/assign_or_return.h"
@@ -29,7 +30,16 @@ namespace fs = std::filesystem;
 constexpr char kDataNodePrefix[] = "datanode-";
 
 // Of a role that has files of its own, only an empty directory is taken.
-absl::Status CheckIsFree(const std::string& directory) {
+absl::Status CheckIsFree(const HostOptions& options, const std::string& directory) {
+  if (HoldsNode(directory)) {
+    if (options.adopts) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat(
+        directory,
+        " is not empty: it holds a node's data. If this was a single host, put its root key at ",
+        RootKeyPath(options.config_dir),
+        " and repeat its `openefs cluster init` with --keep-root-key. A new node needs an empty "
+        "directory"));
+  }
   std::error_code error;
   if (!fs::exists(directory, error) && !error) return absl::OkStatus();
   const bool empty = !error && fs::is_empty(directory, error);
@@ -83,7 +93,7 @@ absl::Status AddDataNodes(const HostOptions& options, const std::string& address
           absl::StrCat("--index-disk ", options.index_disk, ": lies in ", directory));
     }
     role.config.storage_classes = options.storage_classes;
-    if (absl::Status free = CheckIsFree(directory); !free.ok()) return free;
+    if (absl::Status free = CheckIsFree(options, directory); !free.ok()) return free;
     roles->push_back(std::move(role));
   }
   return absl::OkStatus();
@@ -209,7 +219,7 @@ absl::Status AddMetadataRole(const HostOptions& options, const std::string& addr
   if (FindHostRole(*roles, Role::kMetadata) != nullptr) return absl::OkStatus();
   HostRole role = NewHostRole(options, *roles, address, Role::kMetadata, "metadata");
   role.config.data_dir = options.data_dir + "/metadata";
-  if (absl::Status free = CheckIsFree(role.config.data_dir); !free.ok()) return free;
+  if (absl::Status free = CheckIsFree(options, role.config.data_dir); !free.ok()) return free;
   roles->insert(roles->begin(), std::move(role));  // the others wait for it
   return absl::OkStatus();
 }
@@ -223,6 +233,10 @@ absl::Status WriteHostRole(const HostOptions& options, HostRole* role) {
   }
   if (!role->config.index_dir.empty()) {
     OPENEFS_RETURN_IF_ERROR(MakeDirectory(role->config.index_dir));
+  }
+  // The unit can write only to a directory that exists when it starts.
+  if (!role->config.mirror_dir.empty()) {
+    OPENEFS_RETURN_IF_ERROR(MakeDirectory(fs::path(role->config.mirror_dir).parent_path()));
   }
   if (absl::Status told = WriteDropIn(options, *role); !told.ok()) return told;
   const absl::Status written = WriteFileDurably(

@@ -42,6 +42,7 @@ void AddClusterFormatCommand(CLI::App& cluster, int* exit_code);
 void AddClusterAddNodeCommand(CLI::App& cluster, int* exit_code);
 void AddClusterAddReplicaCommand(CLI::App& cluster, int* exit_code);
 void AddClusterReplaceReplicaCommand(CLI::App& cluster, int* exit_code);
+void AddClusterMirrorCommand(CLI::App& cluster, int* exit_code);
 void AddClusterRecoverCommand(CLI::App& cluster, int* exit_code);
 void AddClusterApproveDeletionCommand(CLI::App& cluster, int* exit_code);
 void AddClusterResumeJobsCommand(CLI::App& cluster, int* exit_code);

@@ -25,6 +25,7 @@
 #include "common/log.h"
 #include "common/return_if_error.h"
 #include "common/tls/trust.h"
+#include "metadata/mirror/mirror_copy.h"
 
 namespace openefs::cli {
 namespace {
@@ -125,7 +126,12 @@ absl::Status GetPodIdentity(const PodOptions& options, KubernetesClient& api) {
     return absl::OkStatus();
   };
   OPENEFS_ASSIGN_OR_RETURN(const auto record, ChangeClusterRecord(api, name, report_empty));
-  if (!record.cluster_id.empty()) return JoinClusterInPod(options, record);
+  if (!record.cluster_id.empty()) {
+    // The metadata node then refuses to start until `cluster recover` has run.
+    const metadata::NodeFiles first{1, record.cluster_id, nullptr, "", PodMirrorDirectory(options)};
+    const bool has_mirror = record.zones.size() == 1 && metadata::FindMirrorCopy(first).ok();
+    return has_mirror ? FoundClusterInPod(options, record) : JoinClusterInPod(options, record);
+  }
   for (const auto& [pod, zone] : record.zones) {
     if (record.empty_pods.contains(pod)) continue;
     return absl::UnavailableError(pod + " has not started yet, and may hold an existing cluster");

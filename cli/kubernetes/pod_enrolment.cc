@@ -124,11 +124,14 @@ absl::StatusOr<control::Enrolled> EnrolFirstRoles(const PodOptions& options,
 }  // namespace
 
 absl::Status FoundClusterInPod(const PodOptions& options, const ClusterRecord& record) {
+  const bool is_new = record.cluster_id.empty();
   OPENEFS_ASSIGN_OR_RETURN(const SealingKey root_key, ReadRootKey(kPodRootKeyFile));
-  OPENEFS_ASSIGN_OR_RETURN(const tls::Credential authority, tls::AuthorityOf(root_key));
+  OPENEFS_ASSIGN_OR_RETURN(
+      const tls::Credential authority,
+      is_new ? tls::AuthorityOf(root_key) : tls::AuthorityOf(root_key, record.authority));
   const std::string& zone = record.zones.at(options.pod);
   control::Enrolled cluster;
-  cluster.cluster_id = SystemRandom::Get()->Bytes(kPodClusterIdBytes);
+  cluster.cluster_id = is_new ? SystemRandom::Get()->Bytes(kPodClusterIdBytes) : record.cluster_id;
   cluster.authority = authority.certificate;
   cluster.lease_seconds = RoleConfig().lease_seconds;
   for (const Role role : kFirstPodRoles) {

@@ -12,7 +12,7 @@ namespace openefs::cli {
 
 // Both store the metadata node last, so a pod that has one has all three.
 
-// With a new cluster id. Nothing runs yet, and nobody else knows of it.
+// With the record's cluster id, or else a new one that nobody else knows yet. Nothing runs yet.
 absl::Status FoundClusterInPod(const PodOptions& options, const ClusterRecord& record);
 
 // Asks the other pods, which must have a quorum.

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "cli/host/enrolled_role.h"
+#include "cli/host/host_mirror.h"
 #include "common/assign_or_return.h"
 #include "common/config/print_role_config.h"
 #include "common/files.h"
@@ -41,9 +42,10 @@ absl::StatusOr<std::string> WithPodSettings(const RoleConfig& config) {
   }
 }
 
-absl::Status WritePodConfig(const std::string& name, const RoleConfig& config) {
+absl::Status WritePodConfig(const std::string& name, const RoleConfig& config,
+                            const char* suffix = "") {
   OPENEFS_ASSIGN_OR_RETURN(const std::string text, WithPodSettings(config));
-  const std::string path = ConfigPath(kPodConfigDirectory, name);
+  const std::string path = ConfigPath(kPodConfigDirectory, name) + suffix;
   OPENEFS_RETURN_IF_ERROR(WriteFileDurably(path, text));
   const absl::Status read = LoadRoleConfig(config.role, path).status();
   if (read.ok()) return read;
@@ -89,6 +91,10 @@ HostRole NewPodDataNode(const PodOptions& options, const std::string& zone, size
   return made;
 }
 
+std::string PodMirrorDirectory(const PodOptions& options) {
+  return MirrorDirectoryOn(NewPodDataNode(options, "", 0).config);
+}
+
 absl::Status StoreEnrolledRole(const control::Enrolled& cluster, const control::EnrolledRole& given,
                                HostRole* role) {
   OPENEFS_RETURN_IF_ERROR(
@@ -108,8 +114,11 @@ absl::Status WritePodConfigs(const PodOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(const std::vector<HostRole> roles, ReadPodRoles());
   for (const HostRole& role : roles) {
     if (role.config.role == Role::kDataNode) continue;
-    if (role.config.role == Role::kMetadata && IsMetadataStopped(options)) continue;
-    OPENEFS_RETURN_IF_ERROR(WritePodConfig(role.name, role.config));
+    RoleConfig config = role.config;
+    // It is used only while this pod is the only voter.
+    if (config.role == Role::kMetadata) config.mirror_dir = PodMirrorDirectory(options);
+    const bool is_stopped = config.role == Role::kMetadata && IsMetadataStopped(options);
+    OPENEFS_RETURN_IF_ERROR(WritePodConfig(role.name, config, is_stopped ? kStoppedSuffix : ""));
   }
   for (size_t nth = 0; nth < options.disks.size(); ++nth) {
     const HostRole now = NewPodDataNode(options, "", nth);

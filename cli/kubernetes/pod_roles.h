@@ -36,6 +36,7 @@ const HostRole* FindPodRole(const std::vector<HostRole>& roles, const std::strin
 HostRole NewPodRole(const PodOptions& options, const std::string& zone, Role role);
 // Its ports follow from the disk's position in the list.
 HostRole NewPodDataNode(const PodOptions& options, const std::string& zone, size_t nth);
+std::string PodMirrorDirectory(const PodOptions& options);
 
 // Gives the role its id and certificate, and stores it on the volume.
 absl::Status StoreEnrolledRole(const control::Enrolled& cluster, const control::EnrolledRole& given,

@@ -78,6 +78,7 @@ void PrintStoreKeys(const RoleConfig& config, std::string& text) {
   if (!config.host.empty()) Line(text, "host", Quoted(config.host));
   const RoleConfig usual;
   if (config.role == Role::kMetadata && config.joins) Line(text, "joins", "true");
+  if (!config.mirror_dir.empty()) Line(text, "mirror_dir", Quoted(config.mirror_dir));
   if (config.role == Role::kMetadata && config.metadata_cache_bytes != usual.metadata_cache_bytes) {
     Line(text, "metadata_cache_bytes", absl::StrCat(config.metadata_cache_bytes));
   }

@@ -238,8 +238,8 @@ absl::StatusOr<std::optional<KmsSettings>> ParseKms(const YAML::Node& node) {
   return *std::move(kms);
 }
 
-const std::array<Key, 50>& Keys() {
-  static const auto* keys = new std::array<Key, 50>{{
+const std::array<Key, 51>& Keys() {
+  static const auto* keys = new std::array<Key, 51>{{
       {"cluster_id", kAll, Into(&RoleConfig::cluster_id, &ParseClusterId)},
       {"az", kAll, Into(&RoleConfig::az, &ParseUtf8Text)},
       {"metadata_nodes", kAll, Into(&RoleConfig::metadata_nodes, &ParseMetadataNodes)},
@@ -286,6 +286,7 @@ const std::array<Key, 50>& Keys() {
       {"read_leases", kOptional, Into(&RoleConfig::read_leases, &ParseBool)},
       {"election_timeout_ms", kOptional,
        IntegerInto(&RoleConfig::election_timeout_ms, kMinElectionTimeoutMs, kMaxElectionTimeoutMs)},
+      {"mirror_dir", kOptional, Into(&RoleConfig::mirror_dir, &ParsePath)},
       {"joins", kOptional, Into(&RoleConfig::joins, &ParseBool)},
       {"metadata_cache_bytes", kOptional,
        IntegerInto(&RoleConfig::metadata_cache_bytes, kMinMetadataCacheBytes, kMaxCacheBytes)},
@@ -397,6 +398,9 @@ absl::Status CheckTogether(const YAML::Node& root, RoleConfig& config) {
   if (LiesIn(config.index_dir, config.data_dir)) {
     return ConfigError(root["index_dir"],
                        "index_dir: lies in data_dir; remove the key to keep the index there");
+  }
+  if (config.role == Role::kMetadata && LiesIn(config.mirror_dir, config.data_dir)) {
+    return ConfigError(root["mirror_dir"], "mirror_dir: lies in data_dir; choose a data disk");
   }
   if (config.calls_advertise.empty()) config.calls_advertise = config.calls_listen;
   if (config.host.empty()) config.host = HostOf(config.calls_advertise);

@@ -106,7 +106,8 @@ struct RoleConfig {
   bool read_leases = true;
   // metadata.
   int64_t election_timeout_ms = kMinElectionTimeoutMs;
-  bool joins = false;  // a new node makes itself a member; otherwise somebody else does
+  bool joins = false;      // a new node makes itself a member; otherwise somebody else does
+  std::string mirror_dir;  // for a second copy while this node is the only voter; absolute
   uint64_t metadata_cache_bytes = DefaultMetadataCacheBytes();  // of table blocks and rows
   uint64_t fsck_memory_bytes = DefaultFsckMemoryBytes();        // of an online check
   // datanode.

@@ -98,7 +98,10 @@ class ReportBackupsJob final : public Job {
                              ClusterTimeMs(context.metadata, context.signal));
     pb::BackupReport report;
     std::map<std::string, uint64_t> last_good_ms;
+    last_good_bytes_.clear();
     for (const auto& [key, point] : points_) {
+      if (point.good_ms > last_good_ms[point.file_system])
+        last_good_bytes_[point.file_system] = point.bytes;
       last_good_ms[point.file_system] = std::max(last_good_ms[point.file_system], point.good_ms);
       const std::string name = key.substr(key.rfind('/') + 1) + " of " + point.file_system;
       if (!point.damage.empty())
@@ -122,15 +125,16 @@ class ReportBackupsJob final : public Job {
     uint64_t good_ms;     // of its snapshot; 0: it is partial or damaged
     uint64_t checked_ms;  // when it was written or last verified
     std::string damage;
+    uint64_t bytes;
   };
 
   void Note(const metadata::Record& record) {
     points_.erase(record.key);
     pb::RecoveryPoint point;
     if (record.revision == 0 || !point.ParseFromString(record.value) || point.attached()) return;
-    points_[record.key] = {point.source().id(),
-                           QualityOf(point) == PointQuality::kGood ? point.created_ms() : 0,
-                           std::max(point.completed_ms(), point.verified_ms()), point.damage()};
+    points_[record.key] = {
+        point.source().id(), QualityOf(point) == PointQuality::kGood ? point.created_ms() : 0,
+        std::max(point.completed_ms(), point.verified_ms()), point.damage(), point.bytes()};
   }
 
   absl::Status ReportAges(metadata::RecordStore& records,
@@ -142,6 +146,7 @@ class ReportBackupsJob final : public Job {
     std::map<std::string, double> ages;
     const auto visit = [&](const pb::EfsFileSystem& file_system) {
       if (file_system.state() != pb::EFS_AVAILABLE) return absl::OkStatus();
+      report.set_restore_bytes(report.restore_bytes() + last_good_bytes_[file_system.id()]);
       const uint64_t good_ms = last_good_ms[file_system.id()];
       const uint64_t since_ms = std::min(now_ms, good_ms != 0 ? good_ms : file_system.created_ms());
       uint64_t due_ms = UINT64_MAX;
@@ -165,6 +170,7 @@ class ReportBackupsJob final : public Job {
 
   std::map<std::string, PointSummary> points_;  // by record key
   uint64_t revision_ = UINT64_MAX;
+  std::map<std::string, uint64_t> last_good_bytes_;  // by file system
   std::map<std::string, double> exported_;
   metrics::GaugeTable gauges_{
       "file_system",

@@ -1,13 +1,17 @@
 // A restore copies a recovery point in checkpointed steps. A new file system stays "creating", so
 // that nobody mounts a part of it. It becomes available in the transaction that completes the job,
 // and is deleted if the job fails.
+#include <algorithm>
+#include <functional>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
+#include "common/byte_size.h"
 #include "common/return_if_error.h"
+#include "common/shards.h"
 #include "common/text.h"
 #include "control/backup/job_records.h"
 #include "control/backup/plans.h"
@@ -18,10 +22,13 @@
 #include "control/backup/verification.h"
 #include "control/backup_engine/file_operations.h"
 #include "control/backup_engine/restore_marks.h"
+#include "control/backup_engine/step.h"
 #include "control/groups/snapshot_coordinator.h"
 #include "control/placement/headroom.h"
+#include "control/provisioning/transfer_room.h"
 #include "control/records/typed_records.h"
 #include "control/resources/network.h"
+#include "control/transfer/transfer.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -85,14 +92,46 @@ absl::Status PauseIfFull(ActiveBackupJob& job, const absl::Status& error) {
   return is_full ? absl::UnavailableError(error.message()) : error;
 }
 
+// A lower bound, so that no restore waits that would fit.
+absl::Status CheckRowsFit(const BackupEngineContext& engine, uint64_t rows) {
+  constexpr uint64_t kLeastBytesPerRow = 20;
+  OPENEFS_ASSIGN_OR_RETURN(const pb::TransferResult shard, LastTransfer(TransferContextOf(engine)));
+  const uint64_t needed = rows / ShardCount(engine.fs_id) * kLeastBytesPerRow;
+  if (!shard.has_spare_bytes() || needed <= shard.spare_bytes()) return absl::OkStatus();
+  return absl::ResourceExhaustedError(absl::StrCat(
+      kPausedPrefix, "the metadata disks are low on space: this needs at least ",
+      ByteSizeText(needed), ", and they have room for ", ByteSizeText(shard.spare_bytes())));
+}
+
+// A restore that cannot fit waits before it has written anything.
+absl::Status CheckRoomToContinue(const BackupEngineContext& engine,
+                                 const pb::BackupJob::Restore& restore, TransferRoom& room) {
+  const bool is_by_path = !restore.directory().empty();
+  if (is_by_path) {
+    OPENEFS_RETURN_IF_ERROR(
+        CheckHeadroom(engine.job.cluster->map(), {StorageClass::kStandard, engine.home.zone}));
+  }
+  const pb::RestoreCheckpoint& checkpoint = restore.checkpoint();
+  if (checkpoint.position().phase() != pb::RestorePosition::COPY ||
+      checkpoint.progress().rows() != 0)
+    return absl::OkStatus();
+  OPENEFS_RETURN_IF_ERROR(room.CheckFits(/*only_standard=*/is_by_path));
+  return CheckRowsFit(engine, checkpoint.progress().total_rows());
+}
+
 absl::Status ContinueRestoreJob(ActiveBackupJob& job, const pb::EfsFileSystem& file_system,
                                 const Repository& repository) {
-  const absl::Status space =
-      CheckHeadroom(job.context().cluster->map(), {StorageClass::kStandard, file_system.zone()});
-  if (!space.ok()) return PauseIfFull(job, space);
-  const auto engine = job.EngineFor(file_system, repository);
+  auto engine = job.EngineFor(file_system, repository);
   if (!engine.ok()) return engine.status();
   const pb::BackupJob::Restore& restore = job.record().restore();
+  const pb::BackupProgress& progress = restore.checkpoint().progress();
+  JobContext& context = job.context();
+  TransferRoom room({context.metadata, context.signal, context.cluster, SurveyDisksFor(context)},
+                    file_system.zone(),
+                    progress.total_bytes() - std::min(progress.total_bytes(), progress.bytes()));
+  engine->place_data = std::bind_front(&TransferRoom::Place, &room);
+  const absl::Status space = CheckRoomToContinue(*engine, restore, room);
+  if (!space.ok()) return PauseIfFull(job, space);
   const RestoreTask task{job.record().id(),     PointToRestore(job.record()),
                          restore.directory(),   {restore.paths().begin(), restore.paths().end()},
                          file_system.account(), file_system.id()};

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "control/repository/repository.h"
 #include "control/scheduler/job.h"
+#include "control/transfer/transfer_context.h"
 
 namespace openefs::control {
 
@@ -25,6 +26,7 @@ struct BackupEngineContext {
   int64_t step_ms = 5'000;
   // Jobs continue past unreadable files and list them in `lost_files`. Needs feature version 29.
   bool allow_lost = false;
+  PlaceData place_data = nullptr;  // of a full restore
 };
 
 // False: the job has failed, and the message says why. True: repeat the step later.

@@ -31,7 +31,8 @@ class StepBudget {
 };
 
 inline TransferContext TransferContextOf(const BackupEngineContext& context) {
-  return {context.job.metadata, context.job.blobs, context.job.signal, context.fs_id, context.home};
+  return {context.job.metadata, context.job.blobs, context.job.signal,
+          context.fs_id,        context.home,      context.place_data};
 }
 
 // Lets the next backup heal what `packs` has met. NOT_FOUND: the point was deleted meanwhile.

@@ -16,7 +16,6 @@
 #include "control/records/test_scale.h"
 #include "control/records/typed_records.h"
 #include "control/scheduler/queued_job.h"
-#include "datastore/codes/code_table.h"
 #include "metadata/contract/features.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
@@ -26,6 +25,9 @@ namespace {
 
 // Files that daily work creates, rewrites or removes stay inline.
 constexpr uint64_t kDefaultPackAfterS = 86'400;
+// While a metadata disk is short of space. That is looked for often, since an import fills it fast.
+constexpr uint64_t kUrgentPackAfterMs = 1'000;
+constexpr int64_t kPackSpacePollMs = 3'000;
 // Each poll wakes a group, so a shard is polled rarely, and more rarely among many.
 constexpr int64_t kMinPackPollMs = 1'000;
 constexpr int64_t kMaxPackPollMs = 600'000;
@@ -39,8 +41,7 @@ constexpr int64_t kPackWorkersMs = 60'000;
 // Inline bytes have a copy on every replica, so they stay there while a member is marked down. A
 // member that only lags behind the write quorum gets its fragment from repair, as after any write.
 bool HasAllFragments(const pb::ClusterMap& map, const pb::PlacementGroup* group) {
-  const datastore::CodeSpec* code = group == nullptr ? nullptr : datastore::FindCode(group->code());
-  return code != nullptr && PlacesUp(map, *group) == code->n();
+  return group != nullptr && PlacesUp(map, *group) >= group->node_ids_size();
 }
 
 bool TakesPacks(const pb::ClusterMap& map, const Pool& pool) {
@@ -127,19 +128,25 @@ class ShardPacker {
 
 class PackFilesJob final : public QueuedJob {
  public:
-  explicit PackFilesJob(HomeOf home_of)
-      : QueuedJob({.max_running_per_lane = 2}), home_of_(std::move(home_of)) {}
+  PackFilesJob(HomeOf home_of, WantsPacking wants_packing)
+      : QueuedJob({.max_running_per_lane = 2}),
+        home_of_(std::move(home_of)),
+        wants_packing_(std::move(wants_packing)) {}
 
   const char* name() const override { return "pack_files"; }
   int64_t interval_ms() const override { return kMinPackPollMs; }
-  int64_t idle_interval_ms() const override { return ScaledWaitMs(kPackRetryMs); }
+  int64_t idle_interval_ms() const override {
+    return std::min(ScaledWaitMs(kPackRetryMs), kPackSpacePollMs);
+  }
   uint32_t needed_rules() const override { return metadata::kRulesPacking; }
   bool is_partitioned() const override { return true; }
   bool NeedsWorkers() const override { return needs_workers_; }
 
  private:
   absl::Status Discover(JobContext& context) override {
-    OPENEFS_ASSIGN_OR_RETURN(const uint64_t idle_ms, ReadIdleMs(context));
+    OPENEFS_ASSIGN_OR_RETURN(uint64_t idle_ms, ReadIdleMs(context));
+    if (idle_ms > kUrgentPackAfterMs && wants_packing_ && wants_packing_(context))
+      idle_ms = kUrgentPackAfterMs;
     if (std::exchange(idle_ms_, idle_ms) != idle_ms) {
       RemoveAll();
       shards_.clear();
@@ -196,6 +203,7 @@ class PackFilesJob final : public QueuedJob {
   }
 
   const HomeOf home_of_;
+  const WantsPacking wants_packing_;
 
   // The job's thread only.
   bool needs_workers_ = false;
@@ -209,8 +217,8 @@ class PackFilesJob final : public QueuedJob {
 
 }  // namespace
 
-std::unique_ptr<Job> MakePackFilesJob(HomeOf home_of) {
-  return std::make_unique<PackFilesJob>(std::move(home_of));
+std::unique_ptr<Job> MakePackFilesJob(HomeOf home_of, WantsPacking wants_packing) {
+  return std::make_unique<PackFilesJob>(std::move(home_of), std::move(wants_packing));
 }
 
 }  // namespace openefs::control

@@ -197,6 +197,12 @@ class MovePlanner {
     const size_t places = PlacementView::MembersToBe(group).size();
     const size_t wanted = view_.has_three_zones() ? datastore::kAzs : kCopiesOnOneHost;
     if (places >= wanted || Missing(group) == group.node_ids_size()) return;
+    // A host's only other disk must take over from one that drains, and not become its second copy.
+    const auto drains = [this](NodeId id) {
+      const PlacementView::Node* node = view_.Find(id);
+      return node != nullptr && node->record->draining();
+    };
+    if (!view_.has_three_zones() && std::ranges::any_of(group.node_ids(), drains)) return;
     found->push_back({&group, places, static_cast<int>(places), true});
   }
 

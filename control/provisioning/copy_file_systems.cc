@@ -1,6 +1,8 @@
 // Fills a new file system with one full transfer from a snapshot of another. The target's shards
 // know where each stream goes on, so the record has only the snapshot and the progress. Every step
 // ends with a transaction that fails if another process has changed that record meanwhile.
+#include <algorithm>
+#include <functional>
 #include <future>
 #include <optional>
 #include <string>
@@ -11,8 +13,10 @@
 #include "common/log.h"
 #include "common/shards.h"
 #include "common/text.h"
+#include "control/metering/meters.h"
 #include "control/placement/headroom.h"
 #include "control/provisioning/jobs.h"
+#include "control/provisioning/transfer_room.h"
 #include "control/quotas/quota_tags.h"
 #include "control/records/follow_records.h"
 #include "control/records/typed_records.h"
@@ -104,7 +108,11 @@ class CopyStep {
     if (!is_counted) return false;
     OPENEFS_ASSIGN_OR_RETURN(from.home, DataHomeOf(find_home_, source));
     OPENEFS_ASSIGN_OR_RETURN(to_.home, DataHomeOf(find_home_, target_));
-    Transfer transfer(to_, &target_snapshots_, kCopyTransfer);
+    TransferRoom room({job_.metadata, job_.signal, job_.cluster, SurveyDisksFor(job_)},
+                      target_.zone(), EstimateBytesLeft(source.fs_id()));
+    TransferContext to = to_;
+    to.place_data = std::bind_front(&TransferRoom::Place, &room);
+    Transfer transfer(to, &target_snapshots_, kCopyTransfer);
     OPENEFS_ASSIGN_OR_RETURN(const bool is_prepared,
                              transfer.Prepare({.before = TemporarySnapshotOfCopy(copy_.target())}));
     if (!is_prepared) return false;
@@ -116,6 +124,13 @@ class CopyStep {
       if (!is_complete || IsTimeUp()) return false;
     }
     return true;
+  }
+
+  // By the size of the live source.
+  uint64_t EstimateBytesLeft(FileSystemId source) const {
+    const auto meters = ReadMeters(job_.metadata, {source}, 0, job_.signal);
+    const int64_t bytes = meters.empty() ? 0 : meters.begin()->second.usage().bytes();
+    return std::max<int64_t>(bytes - static_cast<int64_t>(copy_.done_bytes()), 0);
   }
 
   absl::StatusOr<bool> CountRows(const TransferContext& from) {
@@ -164,8 +179,6 @@ class CopyStep {
   }
 
   absl::Status Write(const Transfer& transfer, uint32_t shard, pb::ChangeBatch batch) {
-    OPENEFS_RETURN_IF_ERROR(
-        CheckHeadroom(job_.cluster->map(), {StorageClass::kStandard, target_.zone()}));
     const int rows = batch.rows_size();
     uint64_t bytes = 0;
     for (const pb::ChangeRow& row : batch.rows()) bytes += row.data().size();

@@ -162,6 +162,7 @@ absl::StatusOr<RoundEnd> CollectJob::ListPage(JobContext& context, GroupId group
   pb::Operation list;
   list.mutable_list_collectable()->set_limit(kMaxBlobs);
   list.mutable_list_collectable()->set_after(cursor.after);
+  list.mutable_list_collectable()->set_needs_space(NeedsSpace(*context.cluster));
   auto listed = Execute(context.metadata, group, std::move(list), {.signal = context.signal});
   if (!listed.ok()) return listed.status();
   const auto blobs = static_cast<size_t>(listed->collectable().blobs_size());

@@ -86,7 +86,10 @@ class DataChecker {
         there |= uint32_t{1} << place.fragment;
       }
     }
-    if (std::popcount(there) < code->k) ++check_.unreadable;
+    if (std::popcount(there) >= code->k) return;
+    constexpr size_t kMaxNamedBlobs = 1'000'000;
+    ++check_.unreadable;
+    if (check_.unreadable_blobs.size() < kMaxNamedBlobs) check_.unreadable_blobs.insert(blob.id);
   }
 
   // The comparison asks nodes, so it misses nothing at a place that has none.
@@ -97,8 +100,10 @@ class DataChecker {
     check_.vacant += blobs;
     const auto answers = [&](NodeId node) { return node != 0 && !stretch.unheard.contains(node); };
     const datastore::CodeSpec* code = datastore::FindCode(group->code());
-    if (code != nullptr && std::ranges::count_if(group->node_ids(), answers) < code->k)
+    if (code != nullptr && std::ranges::count_if(group->node_ids(), answers) < code->k) {
       check_.unreadable += blobs;
+      check_.unreadable_groups.insert(stretch.placement_group);
+    }
   }
 
   metadata::MetadataClient& client_;

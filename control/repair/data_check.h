@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -22,9 +23,11 @@ struct DataCheck {
   uint64_t unreadable = 0;   // of both: too few fragments are left or can be reached
   uint64_t garbage = 0;      // fragments that nothing refers to, or left behind by a move
   uint64_t uncommitted = 0;  // fragments of writes that go on or failed: nobody can tell yet
-  std::map<NodeId, uint64_t> missing;  // by node: fragments that it lacks
-  std::map<NodeId, uint64_t> unheard;  // by node that gave no answer: blobs it has a part of
-  pb::ClusterMap map;                  // as of the end
+  std::map<NodeId, uint64_t> missing;    // by node: fragments that it lacks
+  std::map<NodeId, uint64_t> unheard;    // by node that gave no answer: blobs it has a part of
+  std::set<BlobId> unreadable_blobs;     // the first million
+  std::set<uint16_t> unreadable_groups;  // placement groups of which no blob can be read
+  pb::ClusterMap map;                    // as of the end
 };
 
 // What is found missing is queued for repair; nothing else is changed. An error: no majority of the

@@ -34,7 +34,8 @@ struct GroupFragments {
   uint32_t writable = 0;
   uint32_t readable = 0;
   uint32_t copied = 0;  // moving away from a node that is up
-  int needed = 0;       // to read a blob
+  int places = 0;
+  int needed = 0;  // to read a blob
 };
 using FragmentsByGroup = std::map<uint32_t, GroupFragments>;
 
@@ -44,6 +45,7 @@ FragmentsByGroup FindGroupFragments(const pb::ClusterMap& map) {
   for (const pb::PlacementGroup& group : map.placement_groups()) {
     GroupFragments& fragments = groups[group.id()];
     if (const auto* code = datastore::FindCode(group.code())) fragments.needed = code->k;
+    fragments.places = group.node_ids_size();
     for (const FragmentPlace& place : PlacesOf(group)) {
       const uint32_t bit = uint32_t{1} << place.fragment;
       if (place.role == FragmentPlace::kTakes) fragments.copied = bit;
@@ -62,6 +64,10 @@ void CountRedundancy(const pb::RepairsResult::Repair& repair, const GroupFragmen
                      uint64_t now_ms, RepairBacklog& backlog) {
   const uint32_t missing = repair.missing_mask() & ~group.copied;
   if (missing == 0) return;
+  if (group.places - std::popcount(missing) < group.needed) {
+    ++backlog.lost;
+    return;
+  }
   backlog.least_spare =
       std::min(backlog.least_spare, std::popcount(group.readable & ~missing) - group.needed);
   if (FromProto(repair.id()).created_ms() + kJustWrittenMs < now_ms) ++backlog.degraded;

@@ -22,7 +22,8 @@ struct RepairBacklog {
   uint64_t blocked_bytes = 0;
   // Of the blobs: neither just written, nor queued only to be copied by rebalancing.
   uint64_t degraded = 0;
-  int least_spare = INT_MAX;    // fragments that the worst blob can still lose
+  uint64_t lost = 0;          // of the blobs: too few fragments are left, also if all nodes were up
+  int least_spare = INT_MAX;  // fragments that the worst of the others can still lose
   std::set<GroupId> uncounted;  // placed groups that did not answer
   bool more = false;            // there are more than were counted
   // What was repaired between two counts; 0: nothing was, or it cannot be told.

@@ -11,7 +11,6 @@
 #include "common/limits.h"
 #include "common/text.h"
 #include "common/violations.h"
-#include "control/placement/headroom.h"
 #include "control/records/test_scale.h"
 #include "control/records/typed_records.h"
 #include "control/replication/configuration.h"
@@ -307,17 +306,11 @@ class DestinationStep {
     return batch;
   }
 
-  absl::Status Apply(uint32_t shard, pb::ChangeBatch batch) {
-    const auto context = services_.WithDataOf(owner_);
+  absl::Status Apply(TransferRoom* room, uint32_t shard, pb::ChangeBatch batch) {
+    auto context = services_.WithDataOf(owner_);
     if (!context.ok()) return context.status();
-    // A sync that only deletes must go on, since it frees space.
-    const auto needs_blob = [](const pb::ChangeRow& row) {
-      return row.data().size() > kInlineBytes;
-    };
-    if (std::ranges::any_of(batch.rows(), needs_blob)) {
-      OPENEFS_RETURN_IF_ERROR(
-          CheckHeadroom(services_.cluster->map(), {StorageClass::kStandard, owner_.zone()}));
-    }
+    // A sync that only deletes needs no room, so it goes on and frees space.
+    context->place_data = std::bind_front(&TransferRoom::Place, room);
     const int rows = batch.rows_size();
     uint64_t bytes = 0;
     for (const pb::ChangeRow& row : batch.rows()) bytes += row.data().size();
@@ -331,6 +324,11 @@ class DestinationStep {
   // Fetches each batch while another thread applies the one before. True: all shards are complete.
   absl::StatusOr<bool> Pull(std::vector<ShardPosition> positions) {
     OPENEFS_ASSIGN_OR_RETURN(const uint32_t version, shards_.FeatureVersion());
+    const auto& progress = replication_.status().progress();
+    TransferRoom room(
+        {services_.metadata, services_.signal, services_.cluster, services_.survey_disks},
+        owner_.zone(),
+        progress.estimated_bytes() - std::min(progress.estimated_bytes(), progress.bytes()));
     std::future<absl::Status> applying;
     for (uint32_t shard = 0; shard < positions.size(); ++shard) {
       ShardPosition& position = positions[shard];
@@ -339,8 +337,8 @@ class DestinationStep {
         if (applying.valid()) OPENEFS_RETURN_IF_ERROR(applying.get());
         if (!batch.ok()) return batch.status();
         position = {batch->next(), batch->last()};
-        applying =
-            std::async(std::launch::async, &DestinationStep::Apply, this, shard, *std::move(batch));
+        applying = std::async(std::launch::async, &DestinationStep::Apply, this, &room, shard,
+                              *std::move(batch));
       }
     }
     if (applying.valid()) OPENEFS_RETURN_IF_ERROR(applying.get());

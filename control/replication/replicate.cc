@@ -115,8 +115,9 @@ class ReplicateJob final : public QueuedJob {
   void Enqueue(const pb::EfsReplication& replication) {
     const auto step = [job = name(), replication, find_home = find_home_,
                        connect = connect_](JobContext& context) {
-      const ReplicationServices services{context.metadata, context.blobs,  find_home,
-                                         context.clock,    context.signal, context.cluster};
+      const ReplicationServices services{context.metadata,       context.blobs,  find_home,
+                                         context.clock,          context.signal, context.cluster,
+                                         SurveyDisksFor(context)};
       const auto run = [&] { return StepOf(services, connect, replication); };
       JobGuard guard(metadata::RecordStore(&context.metadata, context.signal), job,
                      replication.file_system());

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 
+#include "control/provisioning/transfer_room.h"
 #include "control/transfer/transfer_context.h"
 #include "proto/efs.pb.h"
 
@@ -19,6 +20,7 @@ struct ReplicationServices {
   std::shared_ptr<StopSignal> signal = std::make_shared<StopSignal>();
   // For the free space of a destination's data disks. A source needs none.
   std::shared_ptr<const pb::ClusterState> cluster = std::make_shared<pb::ClusterState>();
+  SurveyDisks survey_disks = nullptr;
 
   // For calls that move file data. UNAVAILABLE: its key is not at hand.
   absl::StatusOr<TransferContext> WithDataOf(const pb::EfsFileSystem& file_system) const;

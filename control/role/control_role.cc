@@ -32,6 +32,16 @@ HasLaggingReplica WatchReplicas(const ConnectReplicas& connect) {
   };
 }
 
+WantsPacking WatchMetadataSpace(const ConnectReplicas& connect) {
+  if (!connect) return nullptr;
+  return [connect, nodes = std::shared_ptr<ReplicaAdmin>()](const JobContext& context) mutable {
+    if (nodes == nullptr) nodes = connect(context.signal);
+    nodes->Refresh(context.signal);
+    return std::ranges::any_of(nodes->nodes(),
+                               [](const auto& node) { return node.second.wants_packing(); });
+  };
+}
+
 std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
                                           const RootKeyPtr& root_key,
                                           const metadata::KeyServicePtr& outside_kms,
@@ -49,7 +59,8 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeMergeExtentsJob([keys](FileSystemId id) { return keys->Find(id); },
                                      WatchReplicas(replicas)));
   jobs.push_back(MakeRewriteOldDataJob([keys](FileSystemId id) { return keys->Find(id); }));
-  jobs.push_back(MakePackFilesJob([keys](FileSystemId id) { return keys->Find(id); }));
+  jobs.push_back(MakePackFilesJob([keys](FileSystemId id) { return keys->Find(id); },
+                                  WatchMetadataSpace(replicas)));
   jobs.push_back(MakeLifecycleJob());
   jobs.push_back(MakeRestoreSnapshotsJob());
   jobs.push_back(MakeEndAbandonedTransfersJob());

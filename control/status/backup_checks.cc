@@ -1,4 +1,5 @@
 #include "absl/strings/str_cat.h"
+#include "control/placement/pool_room.h"
 #include "control/status/health_checks.h"
 #include "control/status/phrases.h"
 
@@ -22,6 +23,18 @@ void HealthChecks::CheckBackups() {
                         " has another writer: this cluster was cloned or went back in time. "
                         "Backups continue, but old ones are not deleted."),
            {"openefs backup take-over " + id, "once no other copy of this cluster uses the store"});
+  }
+  std::vector<Pool> pools = PoolsOfZone("");
+  for (const auto& [key, state] : PoolsOf(map_)) pools.push_back(key.first);
+  const uint64_t needed = backups.report.restore_bytes();
+  const uint64_t room =
+      needed == 0 ? 0
+                  : PoolRoom(map_, seen_.data_nodes, pools, PoolRoom::Space::kWhenEmpty).Of(pools);
+  if (needed > room) {
+    Advise(absl::StrCat(
+               "The backups would not fit back: a restore stores each clone in full, and needs ",
+               ByteSizeText(needed), ". Empty, the data disks hold ", ByteSizeText(room), "."),
+           AddHosts("hosts with new disks; or plan to restore on larger ones"));
   }
   const auto report = [&](const char* what, const BackupHealth::Problem& problem) {
     if (problem.file_systems == 0) return;

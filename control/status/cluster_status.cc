@@ -4,9 +4,11 @@
 #include <boost/json/array.hpp>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "common/config/storage_classes.h"
 #include "common/shards.h"
+#include "common/text.h"
 #include "control/groups/group_plan.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
@@ -38,6 +40,11 @@ json::array DescribeMetadataNodes(const MetadataNodes& metadata) {
       node["clock_off_ms"] = status->second.clock_off_ms();
       node["max_rules"] = status->second.max_rules();
       node["full"] = status->second.full();
+      if (const auto& mirror = status->second.mirror(); mirror.state() != mirror.NONE) {
+        node["mirror"] = {{"state", absl::AsciiStrToLower(mirror.State_Name(mirror.state()))},
+                          {"directory", ToValidUtf8(mirror.directory())},
+                          {"lag_ms", mirror.lag_ms()}};
+      }
     }
     nodes.push_back(std::move(node));
   }

@@ -54,8 +54,11 @@ void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
     Degrade(who + " has a full index disk.",
             {"df -h", where + "; free space on the disk of its index_dir"});
   } else if (node.full()) {
-    Degrade(who + " has a full disk.",
-            AddHosts(absl::StrCat("a host with a new disk in ", node.az(), "; or delete files")));
+    Degrade(
+        who + " has a full disk.",
+        AddHosts(NeedsFirstHost(map_)
+                     ? "that host, with --disk for a larger disk or for two more; or delete files"
+                     : absl::StrCat("a host with a new disk in ", node.az(), "; or delete files")));
   }
   if (node.status() == pb::NODE_UP && !seen_.data_nodes.contains(id)) {
     Add(Health::kDegraded, DataSafety::kUnknown, who + " does not answer this host.",
@@ -120,6 +123,11 @@ void HealthChecks::CheckWritablePools() {
 
 void HealthChecks::CheckRepairs() {
   const RepairBacklog& backlog = seen_.backlog;
+  if (backlog.lost > 0) {
+    Add(Health::kDegraded, DataSafety::kUnreadable,
+        absl::StrCat("Damage has made ", Counted(backlog.lost, "blob"), " unreadable."),
+        {"openefs fsck --data", "it names the files; restore or remove them"});
+  }
   if (backlog.least_spare < 0) {
     Add(Health::kUnavailable, DataSafety::kUnreadable, "Some blobs have too few fragments left.",
         {"openefs fsck --data", "after starting all data nodes that are down"});

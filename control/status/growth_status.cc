@@ -38,12 +38,27 @@ HealthFinding RiskNote(std::string text, Remedy remedy = {}) {
   return {Health::kHealthy, DataSafety::kAtRisk, std::move(text), std::move(remedy)};
 }
 
+bool SurvivesMetadataDisk(const Observation& seen) {
+  return std::ranges::any_of(seen.metadata_nodes, [](const auto& node) {
+    const auto& mirror = node.second.mirror();
+    return mirror.state() == pb::MetadataNodeStatus::Mirror::FOLLOWING && !mirror.shares_volume();
+  });
+}
+
+const char* WhatOneHostSurvives(const Observation& seen) {
+  if (SurvivesDataDisk(seen)) {
+    return SurvivesMetadataDisk(seen)
+               ? "It survives the loss of any one disk, but not of the host."
+               : "It survives the loss of a data disk, but not of the metadata disk or the host.";
+  }
+  return SurvivesMetadataDisk(seen)
+             ? "It survives the loss of the metadata disk, but not of a data disk or the host."
+             : "It does not survive the loss of that host or of a disk.";
+}
+
 std::vector<HealthFinding> OneHostFindings(const Observation& seen, const Remedy& add_zones) {
-  std::vector<HealthFinding> findings = {RiskNote(absl::StrCat(
-      "All data is on one host. ",
-      SurvivesDataDisk(seen)
-          ? "It survives the loss of a data disk, but not of the metadata disk or the host."
-          : "It does not survive the loss of that host or of a disk."))};
+  std::vector<HealthFinding> findings = {
+      RiskNote(absl::StrCat("All data is on one host. ", WhatOneHostSurvives(seen)))};
   if (HostsOf(seen).size() > 1) {
     findings.push_back(
         {.text = "The other hosts store no file data and do not vote until there are three zones.",

@@ -42,6 +42,7 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   CheckZones();
   CheckLimits();
   AdviseOnStorage();
+  AdviseOnMirror();
   CheckBackups();
   CheckFirstFileSystem();
   return std::move(findings_);

@@ -24,6 +24,11 @@ class HealthChecks {
   void CheckVoters();
   void CheckLinks();
 
+  // mirror_checks.cc
+  void CheckStores(const std::string& who, const std::string& where,
+                   const pb::MetadataNodeStatus& node);
+  void AdviseOnMirror();
+
   // data_checks.cc
   void CheckDataNode(const ClusterHost& host, NodeId id);
   void CheckPools();

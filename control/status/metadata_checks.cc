@@ -43,6 +43,7 @@ std::set<NodeId> LastKnownVoters(const Observation& seen, GroupId group) {
 // and one that is the last to form a new cluster is connected to the others.
 bool HasLostDirectory(const Observation& seen, NodeId id) {
   if (seen.metadata_nodes.at(id).formed()) return false;
+  if (seen.metadata_locations.size() == 1) return true;  // a new cluster's only node forms at once
   const auto has_vote = [id](const auto& group) {
     return std::ranges::count(group.voters(), id) > 0;
   };
@@ -116,6 +117,10 @@ Remedy HealthChecks::RemedyForLeaderless(GroupId group) const {
     }
   }
   if (2 * running > voters.size()) return {};
+  if (seen_.metadata_locations.size() == 1) {
+    return {"systemctl stop openefs-metadata && openefs cluster recover",
+            "if its disk is mounted and `systemctl restart openefs-metadata` does not help"};
+  }
   if (2 * (running + stopped) > voters.size()) {
     return {"systemctl restart openefs-metadata",
             absl::StrCat("on ", absl::StrJoin(to_restart, ", "),
@@ -139,6 +144,8 @@ void HealthChecks::CheckMetadataNode(const ClusterHost& host, NodeId id) {
     return Degrade(absl::StrCat(who, " is out of service: ", node.failure(), "."),
                    {"journalctl -u openefs-metadata", where});
   }
+  if (HasLostDirectory(seen_, id) && seen_.metadata_locations.size() == 1)
+    return Degrade(who + " has lost its data directory, or its disk is not mounted.");
   if (HasLostDirectory(seen_, id)) {
     return Degrade(who + " has lost its data directory.",
                    {"systemctl stop openefs-metadata",
@@ -151,6 +158,7 @@ void HealthChecks::CheckMetadataNode(const ClusterHost& host, NodeId id) {
   if (!node.sick_disk().empty()) {
     Degrade(absl::StrCat(who, " has a sick disk: ", node.sick_disk(), "."), {"dmesg", where});
   }
+  CheckStores(who, where, node);
   if (node.full()) {
     Degrade(who + " has a full disk.", {"df -h", where + "; enlarge the volume or delete files"});
   } else if (node.low_space()) {

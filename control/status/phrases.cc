@@ -19,14 +19,6 @@ std::string Numbered(const std::string& noun, const std::set<uint32_t>& ids) {
   return absl::StrCat(noun, ids.size() == 1 ? " " : "s ", absl::StrJoin(ids, ", "));
 }
 
-std::string ByteSizeText(uint64_t bytes) {
-  constexpr const char* kUnits[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB"};
-  auto value = static_cast<double>(bytes);
-  size_t unit = 0;
-  for (; value >= 1'024 && unit + 1 < std::size(kUnits); ++unit) value /= 1'024;
-  return absl::StrFormat("%.*f %s", unit == 0 ? 0 : 1, value, kUnits[unit]);
-}
-
 std::string TimeLeftText(uint64_t seconds) {
   if (seconds == 0) return "time left not known yet";
   if (seconds < 120) return absl::StrCat("about ", seconds, " s left");
@@ -36,7 +28,7 @@ std::string TimeLeftText(uint64_t seconds) {
 
 std::string AsShellWord(const std::string& word) {
   const auto is_plain = [](char c) {
-    return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_' || c == ':';
+    return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_' || c == ':' || c == '/';
   };
   if (std::ranges::all_of(word, is_plain)) return word;
   return absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");

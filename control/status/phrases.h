@@ -5,12 +5,14 @@
 #include <set>
 #include <string>
 
+#include "common/byte_size.h"
+
 namespace openefs::control {
 
 std::string Counted(uint64_t count, const std::string& noun);                  // "3 nodes"
 std::string Numbered(const std::string& noun, const std::set<uint32_t>& ids);  // "nodes 3, 5"
-std::string ByteSizeText(uint64_t bytes);                                      // "1.5 GiB"
-std::string TimeLeftText(uint64_t seconds);                                    // 0: not known
+using openefs::ByteSizeText;
+std::string TimeLeftText(uint64_t seconds);  // 0: not known
 
 // A host's name comes from its configuration, and operators paste the command into a shell.
 std::string AsShellWord(const std::string& word);

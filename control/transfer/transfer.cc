@@ -218,7 +218,7 @@ absl::Status Transfer::Write(uint32_t shard, pb::ChangeBatch batch) const {
   if (state.phase() < pb::TransferState::RECEIVING)
     return absl::UnavailableError("the transfer is not prepared");
   if (state.phase() > pb::TransferState::RECEIVING) return absl::OkStatus();
-  return WriteChanges(context_, ShardId(context_.fs, shard), state, std::move(batch));
+  return WriteChanges(context_, ShardId(context_.fs, shard), *read, std::move(batch));
 }
 
 absl::StatusOr<pb::LostData> Transfer::Lost() const {

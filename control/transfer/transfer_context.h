@@ -12,6 +12,13 @@
 
 namespace openefs::control {
 
+struct DataPlacement {
+  StorageClass storage_class = StorageClass::kStandard;
+  bool standard_has_room = true;  // for packs, which are in no other class
+};
+// Where so many bytes of blobs go. RESOURCE_EXHAUSTED: nowhere, for now.
+using PlaceData = std::function<absl::StatusOr<DataPlacement>(uint64_t bytes)>;
+
 struct TransferContext {
   metadata::MetadataClient& metadata;
   datastore::BlobClient& blobs;
@@ -19,6 +26,7 @@ struct TransferContext {
   FileSystemId fs = 0;
   // Only for calls that move file data. Look it up for each step, because keys change.
   metadata::DataHome home = {};
+  PlaceData place_data = nullptr;  // null: all goes to Standard
 };
 
 using FindDataHome = std::function<absl::StatusOr<metadata::DataHome>(FileSystemId)>;

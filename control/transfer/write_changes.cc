@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/assign_or_return.h"
 #include "common/blob_ids.h"
 #include "common/limits.h"
 #include "control/transfer/shard_calls.h"
@@ -15,33 +16,80 @@ namespace {
 // Of one operation: half of what a metadata node accepts.
 constexpr size_t kAppliedBytes = size_t{1} << 20;
 
-absl::Status StoreLargeExtents(const TransferContext& context, pb::ApplyRows* apply) {
-  std::vector<pb::ApplyRows::Row*> large;
-  for (pb::ApplyRows::Row& row : *apply->mutable_rows()) {
-    if (row.change().data().size() > kInlineBytes) large.push_back(&row);
+// A blob range and its back reference take about as much as a shorter extent.
+constexpr size_t kLeastPackedBytes = 128;
+
+// The extents that share one blob.
+struct NewBlobRows {
+  std::vector<pb::ApplyRows::Row*> rows;
+  std::string data;
+  bool is_pack = false;
+};
+
+uint64_t DataBytesOf(const std::vector<pb::ApplyRows::Row*>& rows) {
+  uint64_t bytes = 0;
+  for (const pb::ApplyRows::Row* row : rows) bytes += row->change().data().size();
+  return bytes;
+}
+
+void MoveIntoBlobs(const std::vector<pb::ApplyRows::Row*>& rows, bool packs,
+                   std::vector<NewBlobRows>* blobs) {
+  for (pb::ApplyRows::Row* row : rows) {
+    std::string data = std::exchange(*row->mutable_change()->mutable_data(), {});
+    const bool joins = packs && !blobs->empty() && blobs->back().is_pack &&
+                       blobs->back().data.size() + data.size() <= kMaxIoBytes;
+    if (packs) row->set_packed_length(static_cast<uint32_t>(data.size()));
+    if (!joins) {
+      blobs->push_back({{row}, std::move(data), packs});
+      continue;
+    }
+    row->set_packed_offset(static_cast<uint32_t>(blobs->back().data.size()));
+    blobs->back().rows.push_back(row);
+    blobs->back().data += data;
   }
-  const datastore::BlobTarget target{
-      context.home.key, {StorageClass::kStandard, context.home.zone}, kMoveRequester};
+}
+
+absl::Status StoreExtents(const TransferContext& context, bool takes_packs, pb::ApplyRows* apply) {
+  std::vector<pb::ApplyRows::Row*> large;
+  std::vector<pb::ApplyRows::Row*> small;
+  for (pb::ApplyRows::Row& row : *apply->mutable_rows()) {
+    const size_t bytes = row.change().data().size();
+    if (bytes >= kLeastPackedBytes) (bytes > kInlineBytes ? large : small).push_back(&row);
+  }
+  if (!takes_packs || DataBytesOf(small) <= kInlineBytes) small.clear();
+  if (large.empty() && small.empty()) return absl::OkStatus();
+  DataPlacement placement;
+  if (context.place_data) {
+    OPENEFS_ASSIGN_OR_RETURN(placement,
+                             context.place_data(DataBytesOf(large) + DataBytesOf(small)));
+  }
+  std::vector<NewBlobRows> blobs;
+  MoveIntoBlobs(large, /*packs=*/false, &blobs);
+  MoveIntoBlobs(small, placement.standard_has_room, &blobs);
   const auto start = [&](size_t i, auto done) {
-    std::string data = std::exchange(*large[i]->mutable_change()->mutable_data(), {});
-    context.blobs.Write({Buffer::FromString(std::move(data))}, target, std::move(done));
+    const StorageClass in = blobs[i].is_pack ? StorageClass::kStandard : placement.storage_class;
+    context.blobs.Write({Buffer::FromString(std::move(blobs[i].data))},
+                        {context.home.key, {in, context.home.zone}, kMoveRequester},
+                        std::move(done));
   };
   const auto finish = [&](size_t i, const datastore::WrittenBlob& written) {
-    pb::NewBlob& blob = *large[i]->mutable_blob();
-    *blob.mutable_id() = ToProto(written.id);
-    blob.set_length(written.length);
-    blob.set_missing_mask(written.missing_mask);
-    blob.set_membership(written.membership);
+    for (pb::ApplyRows::Row* row : blobs[i].rows) {
+      pb::NewBlob& blob = *row->mutable_blob();
+      *blob.mutable_id() = ToProto(written.id);
+      blob.set_length(written.length);
+      blob.set_missing_mask(written.missing_mask);
+      blob.set_membership(written.membership);
+    }
     return absl::OkStatus();
   };
-  return RunWindowed<datastore::WrittenBlob>(context.signal, large.size(), kTransferBlobWindow,
+  return RunWindowed<datastore::WrittenBlob>(context.signal, blobs.size(), kTransferBlobWindow,
                                              start, finish);
 }
 
-absl::Status ApplyToShard(const TransferContext& context, FileSystemId shard,
+absl::Status ApplyToShard(const TransferContext& context, FileSystemId shard, bool takes_packs,
                           pb::Operation* operation) {
   pb::ApplyRows& apply = *operation->mutable_apply_rows();
-  OPENEFS_RETURN_IF_ERROR(StoreLargeExtents(context, &apply));
+  OPENEFS_RETURN_IF_ERROR(StoreExtents(context, takes_packs, &apply));
   while (true) {  // ends: every entry applies rows or counts extents
     const auto result = CallShard(context.metadata, context.signal, shard, *operation);
     if (!result.ok()) return result.status();
@@ -54,7 +102,8 @@ absl::Status ApplyToShard(const TransferContext& context, FileSystemId shard,
 }  // namespace
 
 absl::Status WriteChanges(const TransferContext& context, FileSystemId shard,
-                          const pb::TransferState& state, pb::ChangeBatch batch) {
+                          const pb::TransferResult& transfer, pb::ChangeBatch batch) {
+  const pb::TransferState& state = transfer.state();
   OPENEFS_RETURN_IF_ERROR(metadata::CheckChangeBatch(shard, batch));
   pb::Operation operation;
   pb::ApplyRows& apply = *operation.mutable_apply_rows();
@@ -63,20 +112,23 @@ absl::Status WriteChanges(const TransferContext& context, FileSystemId shard,
   size_t bytes = 0;
   for (pb::ChangeRow& row : *batch.mutable_rows()) {
     if (row.key() <= state.cursor()) continue;
-    if (apply.rows_size() == metadata::kMaxAppliedRows || bytes >= kAppliedBytes) {
-      OPENEFS_RETURN_IF_ERROR(ApplyToShard(context, shard, &operation));
+    // Ending before the row lets the small extents of an operation fill exactly one pack.
+    const size_t row_bytes =
+        row.value().size() + (row.data().size() > kInlineBytes ? 0 : row.data().size());
+    if (apply.rows_size() == metadata::kMaxAppliedRows || bytes + row_bytes > kAppliedBytes) {
+      OPENEFS_RETURN_IF_ERROR(ApplyToShard(context, shard, transfer.takes_packs(), &operation));
       apply.set_after(apply.next());
       apply.clear_rows();
       bytes = 0;
     }
     row.DiscardUnknownFields();
-    bytes += row.ByteSizeLong() - (row.data().size() > kInlineBytes ? row.data().size() : 0);
+    bytes += row.key().size() + row_bytes;
     apply.set_next(row.key());
     *apply.add_rows()->mutable_change() = std::move(row);
   }
   apply.set_next(batch.next());
   apply.set_last(batch.last());
-  return ApplyToShard(context, shard, &operation);
+  return ApplyToShard(context, shard, transfer.takes_packs(), &operation);
 }
 
 }  // namespace openefs::control

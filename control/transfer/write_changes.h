@@ -7,9 +7,10 @@
 
 namespace openefs::control {
 
-// `state` is that of the shard, in the phase RECEIVING. Blobs that an error leaves behind are
-// removed by reconciliation.
+// `transfer` is that of the shard, in the phase RECEIVING. Small extents are packed, so a copy
+// needs no more metadata than its source. Blobs that an error leaves behind are removed by
+// reconciliation.
 absl::Status WriteChanges(const TransferContext& context, FileSystemId shard,
-                          const pb::TransferState& state, pb::ChangeBatch batch);
+                          const pb::TransferResult& transfer, pb::ChangeBatch batch);
 
 }  // namespace openefs::control

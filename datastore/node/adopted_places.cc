@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/files.h"
+#include "common/spare_copy.h"
 
 namespace openefs::datastore {
 namespace {
@@ -20,12 +21,18 @@ absl::StatusOr<std::unique_ptr<AdoptedPlaces>> AdoptedPlaces::Open(std::string p
   if (absl::IsNotFound(bytes.status())) return places;
   if (!bytes.ok()) return bytes.status();
   pb::AdoptPlacesRequest known;
-  if (!known.ParseFromString(*bytes)) {
+  const bool parses = known.ParseFromString(*bytes);
+  // Either may be the newer one, and a membership that is too high only keeps data.
+  const std::optional<std::string> spare = ReadSpareCopy(places->path_);
+  if (!parses) known.Clear();
+  if (spare.has_value() ? !known.MergeFromString(*spare) : !parses) {
     return absl::FailedPreconditionError(absl::StrCat(places->path_, " is damaged"));
   }
+  if (!spare.has_value()) KeepSpareCopy(places->path_).IgnoreError();
   MutexLock lock(places->mu_);
   for (const auto& adoption : known.adoptions()) {
-    places->memberships_[adoption.placement_group()] = adoption.membership();
+    uint64_t& membership = places->memberships_[adoption.placement_group()];
+    membership = std::max(membership, adoption.membership());
   }
   return places;
 }
@@ -50,6 +57,7 @@ absl::Status AdoptedPlaces::Adopt(const pb::AdoptPlacesRequest& request) {
   if (absl::Status written = WriteFileDurably(path_, all.SerializeAsString()); !written.ok()) {
     return written;
   }
+  KeepSpareCopy(path_).IgnoreError();
   MutexLock lock(mu_);
   memberships_ = std::move(next);
   return absl::OkStatus();

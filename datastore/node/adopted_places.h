@@ -18,7 +18,7 @@ namespace openefs::datastore {
 // Kept in one small file that is written anew each time. Any thread.
 class AdoptedPlaces {
  public:
-  // `path` need not exist yet. FAILED_PRECONDITION: the file is damaged.
+  // `path` need not exist yet. FAILED_PRECONDITION: the file and its spare are damaged.
   static absl::StatusOr<std::unique_ptr<AdoptedPlaces>> Open(std::string path);
 
   // Durable when it returns. An adoption that is older than the known one changes nothing.

@@ -15,9 +15,12 @@
 #include "common/blob_ids.h"
 #include "common/clock.h"
 #include "common/disk/sick_disk_detector.h"
+#include "common/disk_reserve.h"
 #include "common/files.h"
 #include "common/log.h"
 #include "common/random.h"
+#include "common/return_if_error.h"
+#include "common/spare_copy.h"
 #include "common/this_build.h"
 #include "datastore/node/recovery.h"
 
@@ -75,6 +78,9 @@ LocalDataNode::LocalDataNode(LocalDataNodeOptions options)
 
 absl::Status LocalDataNode::Start() {
   const DataNodeOptions& node = options_.node;
+  const std::string identity_files[] = {node.directory + "/STORE", node.directory + "/store_id"};
+  for (const std::string& path : identity_files)
+    OPENEFS_RETURN_IF_ERROR(RestoreFromSpareCopy(path));
   absl::StatusOr<std::unique_ptr<StoreDirectory>> directory =
       StoreDirectory::Open(node.directory, {{"role", "datanode"},
                                             {"node", absl::StrCat(node.node_id)},
@@ -92,6 +98,8 @@ absl::Status LocalDataNode::Start() {
   if (!status.ok()) return status;
   absl::StatusOr<Recovered> recovered = RecoverLog(&files_, store_id_, index_.get(), &segments_);
   if (!recovered.ok()) return recovered.status();
+  // Only now are they known to be right. A full disk must not keep the node from starting.
+  for (const std::string& path : identity_files) KeepSpareCopy(path).IgnoreError();
   corrupt_blocks_ = recovered->lost_records;
   status = TakeCleanStop(recovered->lost_records);
   if (!status.ok()) return status;
@@ -337,6 +345,7 @@ void LocalDataNode::ReportSpace(pb::DataNodeStatus* status) {
   const DataNodeOptions& node = options_.node;
   status->set_free_bytes(writer_->CheckSpace());
   status->set_capacity_bytes(CapacityOrZero(node.directory));
+  status->set_kept_bytes(KeptBytes(status->capacity_bytes(), node.reserve_bytes));
   status->set_index_free_bytes(writer_->index_free_bytes());
   status->set_full(writer_->full());
   status->set_index_full(writer_->index_full());

@@ -111,6 +111,7 @@ class Recovery {
     absl::Status status = LoadTotals();
     if (status.ok()) status = ReplayTail();
     if (status.ok()) status = OpenActive();
+    if (status.ok()) status = MoveSegmentsAside();
     if (status.ok()) status = ForgetMissing();
     if (status.ok()) status = index_->Flush(/*wait=*/true);
     if (!status.ok()) return status;
@@ -141,6 +142,15 @@ class Recovery {
     return absl::OkStatus();
   }
 
+  // After the active segment was begun, so that no later one gets the number of one of these.
+  absl::Status MoveSegmentsAside() {
+    for (const uint64_t id : set_aside_) {
+      OPENEFS_RETURN_IF_ERROR(files_->SetAside(id));
+      std::erase(on_disk_, id);
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status ReplaySegment(uint64_t id, bool last) {
     absl::StatusOr<std::shared_ptr<File>> opened = files_->Find(id, Index::Reach::kDisk);
     if (!opened.ok()) return opened.status();
@@ -159,6 +169,10 @@ class Recovery {
     Replayer replayer(index_, segments_, id, RecordSeed(store_id_, id));
     const absl::StatusOr<Scan> scan = replayer.Run(from, bytes);
     if (!scan.ok()) return scan.status();
+    const bool is_rebuild = position_ == Location{};
+    const bool has_garbage_tail =
+        bytes.find_first_not_of('\0', scan->end - from) != std::string::npos;
+    if (is_rebuild && has_garbage_tail && scan->end == 0) return SetAside(id);
     const uint64_t lost = scan->lost + (*whole ? 0 : 1);
     result_.lost_records += lost;
     if (lost > 0) {
@@ -166,7 +180,19 @@ class Recovery {
           {{"directory", files_->directory()}, {"segment", id}, {"places", lost}});
     }
     // Where a part cannot be read nobody knows where the log ends: it goes on in a new segment.
-    return last && *whole ? CutTail(id, *opened, from, bytes, scan->end) : absl::OkStatus();
+    // Without an index, nothing says that a tail is only a torn write.
+    const bool may_cut = last && *whole && !(is_rebuild && has_garbage_tail);
+    return may_cut ? CutTail(id, *opened, from, bytes, scan->end) : absl::OkStatus();
+  }
+
+  // Checksums depend on the store id, so a wrong one makes every record look damaged. Compaction
+  // would then delete the segment as empty.
+  absl::Status SetAside(uint64_t id) {
+    ++result_.lost_records;
+    Log(LogLevel::kError, "datastore.segment_set_aside",
+        {{"directory", files_->directory()}, {"segment", id}});
+    set_aside_.push_back(id);
+    return absl::OkStatus();
   }
 
   // False: what the disk could not read is zeros, and so no record. An error if that is all of it.
@@ -284,6 +310,7 @@ class Recovery {
   Index* const index_;
   SegmentSet* const segments_;
   std::vector<uint64_t> on_disk_;  // in ascending order
+  std::vector<uint64_t> set_aside_;
   Location position_;
   Recovered result_;
 };

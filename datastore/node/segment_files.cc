@@ -112,6 +112,12 @@ absl::Status SegmentFiles::Remove(uint64_t segment) {
   return removed.ok() ? Sync() : removed;
 }
 
+absl::Status SegmentFiles::SetAside(uint64_t segment) {
+  const absl::Status renamed =
+      files_->Rename(PathOf(segment), absl::StrCat(directory_, "/unreadable-", NameOf(segment)));
+  return renamed.ok() ? Sync() : renamed;
+}
+
 size_t SegmentFiles::open() const {
   MutexLock lock(mu_);
   return open_.size();

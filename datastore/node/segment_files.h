@@ -46,6 +46,9 @@ class SegmentFiles {
   // Durably. Who holds the file can still read it.
   absl::Status Remove(uint64_t segment);
 
+  // Renames it to unreadable-NAME, which is no segment. Durably.
+  absl::Status SetAside(uint64_t segment);
+
   // Makes the names durable.
   absl::Status Sync() const { return files_->SyncDirectory(directory_); }
 

@@ -41,13 +41,13 @@ rocksdb::Status CopyFirstBytes(rocksdb::Env& env, const std::string& from, const
 }
 
 rocksdb::Status CopyLiveFile(rocksdb::Env& env, const rocksdb::LiveFileStorageInfo& file,
-                             const std::string& directory) {
+                             const std::string& directory, bool may_link) {
   const std::string from = absl::StrCat(file.directory, "/", file.relative_filename);
   const std::string to = absl::StrCat(directory, "/", file.relative_filename);
   if (!file.replacement_contents.empty()) {
     return rocksdb::WriteStringToFile(&env, file.replacement_contents, to, /*should_sync=*/true);
   }
-  if (!file.trim_to_size) {
+  if (may_link && !file.trim_to_size) {
     rocksdb::Status linked = env.LinkFile(from, to);
     if (!linked.IsNotSupported()) return linked;
   }
@@ -77,7 +77,18 @@ absl::Status LiveFiles::CopyTo(const std::string& directory) const {
   rocksdb::Env& env = *db_->GetEnv();
   OPENEFS_RETURN_IF_ERROR(CheckpointStatus(env.CreateDir(directory)));
   for (const rocksdb::LiveFileStorageInfo& file : files_) {
-    OPENEFS_RETURN_IF_ERROR(CheckpointStatus(CopyLiveFile(env, file, directory)));
+    OPENEFS_RETURN_IF_ERROR(CheckpointStatus(CopyLiveFile(env, file, directory, true)));
+  }
+  return SyncDirectory(directory);
+}
+
+absl::Status LiveFiles::DuplicateTo(const std::string& directory,
+                                    const std::function<bool()>& stops) const {
+  rocksdb::Env& env = *db_->GetEnv();
+  OPENEFS_RETURN_IF_ERROR(CheckpointStatus(env.CreateDir(directory)));
+  for (const rocksdb::LiveFileStorageInfo& file : files_) {
+    if (stops()) return absl::CancelledError("stopping");
+    OPENEFS_RETURN_IF_ERROR(CheckpointStatus(CopyLiveFile(env, file, directory, false)));
   }
   return SyncDirectory(directory);
 }

@@ -5,6 +5,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/metadata.h>
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -21,7 +22,7 @@ rocksdb::Status EnableFileDeletions(rocksdb::DB& db);
 // The database stays open and deletes no file while one of these exists.
 class LiveFiles {
  public:
-  // Flushes first. No write may run at the same time.
+  // Flushes first. Writes that run at the same time may or may not be included.
   static absl::StatusOr<std::unique_ptr<LiveFiles>> Pin(std::shared_ptr<rocksdb::DB> db);
   ~LiveFiles();
   LiveFiles(const LiveFiles&) = delete;
@@ -29,6 +30,8 @@ class LiveFiles {
 
   // Creates `directory` as a durable copy. Files that never change are linked. Any thread.
   absl::Status CopyTo(const std::string& directory) const;
+  // The same without links, so that the copy shares no sector. CANCELLED: `stops` said so.
+  absl::Status DuplicateTo(const std::string& directory, const std::function<bool()>& stops) const;
 
  private:
   explicit LiveFiles(std::shared_ptr<rocksdb::DB> db) : db_(std::move(db)) {}

@@ -12,8 +12,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
+#include "common/assign_or_return.h"
 #include "common/files.h"
 #include "common/mutex.h"
+#include "common/return_if_error.h"
 #include "metadata/kv/checkpoint_keys.h"
 #include "metadata/kv/live_files.h"
 #include "metadata/kv/rocks_damage.h"
@@ -81,6 +83,17 @@ absl::Status RemoveOtherStores(const std::string& directory, uint64_t current) {
   return error ? IoError("list", directory, error) : absl::OkStatus();
 }
 
+// Creates an engine's directory, whose first store `fill` makes.
+absl::Status CreateWithStore(const std::string& directory,
+                             const std::function<absl::Status(const std::string&)>& fill) {
+  std::error_code error;
+  fs::create_directory(directory, error);
+  if (error) return IoError("create", directory, error);
+  OPENEFS_RETURN_IF_ERROR(fill(absl::StrCat(directory, "/", StoreName(1))));
+  OPENEFS_RETURN_IF_ERROR(WriteCurrent(directory, 1));
+  return SyncDirectory(fs::absolute(directory).parent_path().string());
+}
+
 class RocksKv final : public ScrubbableKv {
  public:
   RocksKv(std::string directory, uint64_t number, std::shared_ptr<RocksStore> store, StoreKeys keys,
@@ -125,6 +138,17 @@ class RocksKv final : public ScrubbableKv {
     const auto store = Store();
     if (store == nullptr) return damage_;
     return store->Scrub();
+  }
+  void MarkDamaged(const absl::Status& damage) override {
+    if (const auto store = Store()) store->MarkDamaged(damage);
+  }
+  absl::Status Duplicate(const std::string& directory,
+                         const std::function<bool()>& stops) override {
+    const auto store = Store();
+    if (store == nullptr) return damage_;
+    OPENEFS_ASSIGN_OR_RETURN(const std::unique_ptr<LiveFiles> files, store->PinFiles());
+    return CreateWithStore(directory,
+                           [&](const std::string& to) { return files->DuplicateTo(to, stops); });
   }
   absl::Status Checkpoint(const std::string& directory) override {
     const absl::StatusOr<FinishCheckpoint> finish = BeginCheckpoint(directory);
@@ -287,6 +311,32 @@ absl::StatusOr<std::unique_ptr<KvEngine>> OpenVerifiedRocksKv(const std::string&
       RemoveDamageMarker(absl::StrCat(directory, "/", StoreName(*current)));
   if (!removed.ok()) return removed;
   return OpenRocksKv(directory, std::move(keys));
+}
+
+absl::StatusOr<std::string> FindRocksStore(const std::string& directory) {
+  const std::string named =
+      absl::StrCat(directory, "/", StoreName(ReadCurrent(directory).value_or(0)));
+  std::error_code error;
+  if (fs::exists(named, error)) return named;
+  std::string oldest;  // a later one may be an installation that was interrupted
+  for (const auto& entry : fs::directory_iterator(directory, error)) {
+    if (!entry.path().filename().string().starts_with(kStorePrefix)) continue;
+    if (oldest.empty() || entry.path().string() < oldest) oldest = entry.path().string();
+  }
+  if (oldest.empty()) return absl::NotFoundError(directory + " holds no metadata store");
+  return oldest;
+}
+
+bool HasRocksKv(const std::string& directory) {
+  std::error_code unknown;
+  return fs::exists(fs::path(directory) / kCurrentName, unknown) || unknown;
+}
+
+absl::Status CopyRocksKv(const std::string& from, const std::string& to) {
+  OPENEFS_ASSIGN_OR_RETURN(const std::string store, FindRocksStore(from));
+  return CreateWithStore(to, [&store](const std::string& copy) {
+    return CloneDirectory(store, copy, [](std::string_view) { return false; });
+  });
 }
 
 absl::StatusOr<std::unique_ptr<KvSnapshot>> ReadRocksKv(const std::string& directory) {

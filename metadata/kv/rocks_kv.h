@@ -29,7 +29,21 @@ class ScrubbableKv : public KvEngine {
  public:
   // As RocksScrub::Step, of the current store. One thread, which need not be the writer's.
   virtual absl::StatusOr<ScrubStep> Scrub() = 0;
+  // The next open reports this damage.
+  virtual void MarkDamaged(const absl::Status& damage) = 0;
+  // Creates `directory` as that of an engine with everything written before the call. It shares no
+  // sector with this one, and is not verified. Any thread; writes go on.
+  virtual absl::Status Duplicate(const std::string& directory,
+                                 const std::function<bool()>& stops) = 0;
 };
+
+// The directory of the RocksDB inside an engine's, also if the file that names it is damaged.
+// NOT_FOUND: there is none.
+absl::StatusOr<std::string> FindRocksStore(const std::string& directory);
+// Whether an engine was ever opened there.
+bool HasRocksKv(const std::string& directory);
+// Creates `to` as a durable copy of an engine that nobody has open.
+absl::Status CopyRocksKv(const std::string& from, const std::string& to);
 
 // As OpenRocksKv. With `damage`, a damaged store is reported there and is no error. Its engine
 // looks empty and refuses writes, and its files stay until Clear or Install replaces them.

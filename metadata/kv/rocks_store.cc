@@ -25,6 +25,7 @@
 #include "metadata/kv/blob_file_collector.h"
 #include "metadata/kv/encrypted_files.h"
 #include "metadata/kv/flush_retry.h"
+#include "metadata/kv/flushed_sequence.h"
 #include "metadata/kv/live_files.h"
 #include "metadata/kv/plain_tables.h"
 #include "metadata/kv/rocks_damage.h"
@@ -164,6 +165,21 @@ rocksdb::Status VerifyStore(rocksdb::DB* db) {
   return it->status();
 }
 
+// Opening for writing deletes the tables that the MANIFEST does not list.
+absl::Status CheckManifest(const std::string& directory, rocksdb::Env* env) {
+  if (FlushedSequence(directory) == 0) return absl::OkStatus();
+  rocksdb::Options options = RocksStoreOptions(env);
+  options.create_if_missing = false;
+  options.listeners.clear();
+  rocksdb::DB* raw = nullptr;
+  const rocksdb::Status status = rocksdb::DB::OpenForReadOnly(options, directory, &raw);
+  const std::unique_ptr<rocksdb::DB> db(raw);
+  if (status.ok()) return CheckFlushedSequence(directory, db->GetLatestSequenceNumber());
+  if (!IsStoreDamage(status)) return ToStatus(status, absl::StrCat("open ", directory));
+  return absl::DataLossError(
+      absl::StrCat("metadata store: open ", directory, ": ", status.ToString()));
+}
+
 }  // namespace
 
 rocksdb::Options RocksStoreOptions(rocksdb::Env* env) {
@@ -217,8 +233,9 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::Open(
     std::shared_ptr<rocksdb::FileSystem> files) {
   const absl::Status ours = CheckDatabaseKey(directory, node_key.get());
   if (!ours.ok()) return ours;
-  if (node_key != nullptr) RemoveOutdatedFiles(directory, *node_key);
   std::unique_ptr<rocksdb::Env> env = MakeEnv(node_key, std::move(files));
+  if (auto whole = CheckManifest(directory, env.get()); !whole.ok()) return whole;
+  if (node_key != nullptr) RemoveOutdatedFiles(directory, *node_key);
   rocksdb::Options options = RocksStoreOptions(env.get());
   const auto cursors = std::make_shared<SpareCursors>();
   options.listeners.push_back(cursors);
@@ -236,6 +253,7 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::Open(
         absl::StrCat("metadata store: open ", directory, ": ", status.ToString()));
   }
   if (!status.ok()) return ToStatus(status, absl::StrCat("open ", directory));
+  NoteFlushedSequence(directory, db->GetLatestSequenceNumber());
   collector->Start(db.get());
   return std::shared_ptr<RocksStore>(
       new RocksStore(directory, std::move(env), std::move(db), cursors));
@@ -256,7 +274,11 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::OpenForReading(const std
   rocksdb::DB* raw = nullptr;
   rocksdb::Status status = rocksdb::DB::OpenForReadOnly(options, directory, &raw);
   std::unique_ptr<rocksdb::DB> db(raw);
-  if (status.ok()) status = VerifyStore(db.get());
+  if (status.ok()) {
+    absl::Status whole = CheckFlushedSequence(directory, db->GetLatestSequenceNumber());
+    if (!whole.ok()) return whole;
+    status = VerifyStore(db.get());
+  }
   if (status.IsCorruption() || status.IsInvalidArgument()) {
     return absl::DataLossError(absl::StrCat(directory, ": ", status.ToString()));
   }
@@ -311,7 +333,9 @@ void RocksStore::NoteDroppedBytes(uint64_t bytes) {
 absl::Status RocksStore::Flush() {
   rocksdb::FlushOptions options;
   options.wait = true;
+  const rocksdb::SequenceNumber sequence = db_->GetLatestSequenceNumber();
   rocksdb::Status status = db_->Flush(options);
+  if (status.ok()) NoteFlushedSequence(directory_, sequence);
   if (status.ok() && compact_deleted_rows) {
     status = rocksdb::experimental::SuggestCompactRange(db_.get(), nullptr, nullptr);
   }
@@ -331,6 +355,10 @@ absl::Status RocksStore::Checkpoint(const std::string& directory) {
 absl::StatusOr<std::unique_ptr<LiveFiles>> RocksStore::PinFiles() {
   if (auto status = Flush(); !status.ok()) return status;
   return LiveFiles::Pin({shared_from_this(), db_.get()});
+}
+
+void RocksStore::MarkDamaged(const absl::Status& damage) {
+  MarkIfDamaged(directory_, rocksdb::Status::Corruption(std::string(damage.message())));
 }
 
 absl::Status RocksStore::Verify() {

@@ -60,6 +60,8 @@ class RocksStore : public std::enable_shared_from_this<RocksStore> {
   // The same in steps, as RocksScrub::Step.
   absl::StatusOr<ScrubStep> Scrub() { return scrub_.Step(*db_); }
 
+  void MarkDamaged(const absl::Status& damage);
+
   // Begins to write anew what is left from before there was this node key (plain_tables.h). Once,
   // for a store that is known to be sound.
   void EncryptPlainTables(const SealingKey& node_key);

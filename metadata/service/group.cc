@@ -216,6 +216,15 @@ void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
   if (request->operations_size() > 0 && request->operations(0).has_acquire_job_lease()) {
     front_ends_.NoteControlNode(NowMs());
   }
+  // A disk from which small files are leaving is busy, not full. Their space returns once the
+  // store has been compacted.
+  constexpr int64_t kPackedSpaceReturnsMs = 60'000;
+  if (request->operations_size() > 0 && !request->operations(0).commit_pack().extents().empty())
+    packing_until_ms_ = NowMs() + kPackedSpaceReturnsMs;
+  if (parts_.node->LacksRoom(parts_.id) && NowMs() < packing_until_ms_ &&
+      IsGrowthOfClient(*request)) {
+    return done(absl::UnavailableError("small files are being packed to make room"));
+  }
   std::string key;
   if (faults_.Injects(PlantedBug::kDuplicateNotJoined) && request->has_slot() &&
       joined_.InFlight(JoinedRequests::KeyOf(*request))) {
@@ -256,7 +265,8 @@ void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
 void Group::ProposeWithoutGrowth(SharedRequest request, SegmentCallback done) {
   Submit(std::move(done), [this, request = std::move(request)](SegmentCallback done) mutable {
     auto modest = std::make_shared<pb::SegmentRequest>(*request);
-    RefuseGrowth(machine_.Snapshot(), machine_.rules(), modest.get());
+    RefuseGrowth(machine_.Snapshot(), machine_.rules(), modest.get(),
+                 parts_.space && parts_.space().has_half_reserve);
     ProposeAndWait(modest, modest->ByteSizeLong(), 0, std::move(done));
   });
 }
@@ -295,7 +305,10 @@ void Group::Serve(const pb::SegmentRequest& request, pb::SegmentResponse* respon
   absl::flat_hash_set<uint64_t> lapsed;
   ApplyEnvironment environment = EnvironmentOf(request, &lapsed);
   ReadSegment(txn, environment, request, response);
-  if (response->results_size() != 1 || !response->results(0).has_holders()) return;
+  if (response->results_size() != 1) return;
+  if (response->results(0).has_transfer() && parts_.space)
+    response->mutable_results(0)->mutable_transfer()->set_spare_bytes(parts_.space().spare_bytes);
+  if (!response->results(0).has_holders()) return;
   for (pb::Holder& holder : *response->mutable_results(0)->mutable_holders()->mutable_holders()) {
     leases_.Describe(NowMs(), &holder);
   }

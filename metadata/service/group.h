@@ -45,6 +45,12 @@ inline constexpr size_t kMaxReadsInFlight = 16'384;
 
 class Group {
  public:
+  // Of this node's disk.
+  struct Space {
+    uint64_t spare_bytes = 0;  // until it is low on space
+    bool has_half_reserve = false;
+  };
+
   // Everything handed in must outlive the group; `node` must be stopped, then `workers`, before it
   // goes.
   struct Parts {
@@ -61,6 +67,7 @@ class Group {
     // The rules with which a new group begins. Null: the newest that this program knows.
     std::function<uint32_t()> first_rules = nullptr;
     const std::atomic<bool>* low_space = nullptr;  // of this node's disk; null: never
+    std::function<Space()> space = nullptr;        // null: it is not known
   };
 
   Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServiceOptions& options);
@@ -202,6 +209,7 @@ class Group {
   std::atomic<bool> leading_{false};
   std::atomic<uint64_t> segments_{0};
   std::atomic<size_t> reads_in_flight_{0};
+  std::atomic<int64_t> packing_until_ms_{INT64_MIN};
   std::atomic<bool> odd_{false};      // this replica's state is wrong: it must not lead
   std::atomic<bool> follows_{false};  // it takes part in the group, so its store may be read
   LeaseRenewals renewals_;

@@ -40,6 +40,11 @@ bool MayAdd(const pb::Operation& operation) {
   }
 }
 
+bool FreesData(const pb::Operation& operation) {
+  return operation.has_remove() || operation.has_deallocate() ||
+         operation.set_attr().change().has_size();
+}
+
 // The slot has a result of this operation, or of one behind it.
 bool HasRun(const Transaction& txn, const pb::SegmentRequest& request, uint32_t rules, int index) {
   const pb::SlotRef& slot = request.slot();
@@ -88,6 +93,12 @@ bool MayGrow(const pb::SegmentRequest& request) {
          std::ranges::any_of(request.operations(), ChangesFiles);
 }
 
+bool IsGrowthOfClient(const pb::SegmentRequest& request) {
+  return std::ranges::any_of(request.operations(), [](const pb::Operation& operation) {
+    return MayAdd(operation) && ChangesFiles(operation);
+  });
+}
+
 bool IsGrowthOfJob(const pb::SegmentRequest& request) {
   return std::ranges::any_of(request.operations(), [](const pb::Operation& operation) {
     return operation.has_apply_rows() || operation.has_take_rows() ||
@@ -102,13 +113,15 @@ void ReportLowSpace(pb::SegmentResponse* response) {
   }
 }
 
-void RefuseGrowth(std::unique_ptr<KvSnapshot> state, uint32_t rules, pb::SegmentRequest* request) {
+void RefuseGrowth(std::unique_ptr<KvSnapshot> state, uint32_t rules, pb::SegmentRequest* request,
+                  bool has_half_reserve) {
   if (IsShardVisit(*request)) return request->mutable_travel()->set_lacks_room(true);
   Transaction txn(std::move(state));
   const FileSystemId fs = RequesterOf(*request).file_system;
   for (int i = 0; i < request->operations_size(); ++i) {
     const pb::Operation& operation = request->operations(i);
     if (!MayAdd(operation) && !SavesVersions(txn, fs, operation)) continue;
+    if (has_half_reserve && FreesData(operation)) continue;
     if (request->has_slot() && HasRun(txn, *request, rules, i)) continue;
     if (OpensExisting(txn, *request, i)) continue;
     Refuse(request->mutable_operations(i));

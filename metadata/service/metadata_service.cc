@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
 #include "common/disk_reserve.h"
@@ -19,6 +18,8 @@
 #include "metadata/cache/row_cache.h"
 #include "metadata/kv/rocks_kv.h"
 #include "metadata/kv/rocks_store.h"
+#include "metadata/mirror/mirror.h"
+#include "metadata/mirror/restore_store.h"
 #include "metadata/rules.h"
 #include "metadata/service/clock_watch.h"
 #include "metadata/service/condemned_store.h"
@@ -49,16 +50,9 @@ constexpr uint64_t kSurveysOfSize = 20;
 // A store that cannot be opened is tried again after so long.
 constexpr int64_t kOpenAgainMs = 10'000;
 
-// Files that go meanwhile count as empty.
-uint64_t BytesBelow(const std::string& directory) {
-  uint64_t bytes = 0;
-  std::error_code error;
-  std::filesystem::recursive_directory_iterator files(directory, error);
-  for (; !error && files != end(files); files.increment(error)) {
-    std::error_code gone;
-    if (const uint64_t size = files->file_size(gone); !gone) bytes += size;
-  }
-  return bytes;
+// Packing needs time to begin, and the space of packed files needs time to return.
+bool WantsPacking(uint64_t free_bytes, uint64_t capacity_bytes, uint64_t reserve_bytes) {
+  return free_bytes / 2 < reserve_bytes + capacity_bytes / 20;
 }
 
 class Service final : public MetadataService {
@@ -70,11 +64,12 @@ class Service final : public MetadataService {
 
   absl::Status Start() override {
     OPENEFS_CHECK(node_ == nullptr);
-    if (absl::Status opened = OpenStores(); !opened.ok()) return opened;
-    if (absl::Status started = node_->Start(); !started.ok()) return started;
+    if (absl::Status opened = OpenStores(); !opened.ok()) return WithRemedy(opened);
+    if (absl::Status started = node_->Start(); !started.ok()) return WithRemedy(started);
     started_ = true;
     CheckSpace();
-    scrubber_.Start(node_.get());
+    if (!options_.mirror_directory.empty()) StartMirror();
+    scrubber_.Start(node_.get(), std::bind_front(&Service::RestartToHeal, this));
     tender_.Start("meta-tend", 0, [this] {
       Tend();
       return kTendMs;
@@ -101,6 +96,7 @@ class Service final : public MetadataService {
     if (workers_ != nullptr) workers_->Stop();
     // What waits in memory goes to the stores, so that a clean stop leaves nothing to replay.
     for (const auto* entry : groups_.AllHere()) (void)entry->group->WriteBack();
+    if (mirror_ != nullptr) mirror_->Stop();
   }
 
   void Execute(SharedRequest request, SegmentCallback done) override {
@@ -111,6 +107,11 @@ class Service final : public MetadataService {
     if (absl::Status sound = CheckRequest(*request, bytes); !sound.ok()) return done(sound);
     Group* const group = groups_.Find(request->group());
     if (group == nullptr) return done(groups_.Elsewhere(request->group()));
+    if (HoldsGarbage(*request) && group->leads()) {
+      auto nothing = std::make_unique<pb::SegmentResponse>();
+      nothing->add_results()->mutable_collectable();
+      return done(std::move(nothing));
+    }
     // The file audit log must not take the space that is left for clients.
     if (request->has_audit() && (low_space_ || node_->LacksRoom(request->group()))) {
       auto marked = std::make_shared<pb::SegmentRequest>(*request);
@@ -136,8 +137,10 @@ class Service final : public MetadataService {
     status.configured = options_.configured;
     status.full = reserve_.full();
     status.low_space = low_space_;
+    status.wants_packing = wants_packing_;
     status.free_bytes = free_bytes_;
     if (!serving_.load(std::memory_order_acquire)) return status;
+    if (mirror_ != nullptr) status.mirror = mirror_->Status();
     status.root_keys = root_keys_->CountKeys();
     status.node = node_->State();
     for (const auto* entry : groups_.AllHere()) {
@@ -149,6 +152,7 @@ class Service final : public MetadataService {
         status.cut_off_data_nodes = entry->group->CutOffDataNodes();
       }
       (status.machines[entry->id] = entry->group->Machine()).store_bytes = entry->store_bytes;
+      status.machines[entry->id].damage = scrubber_.DamageOf(entry->id);
     }
     return status;
   }
@@ -200,11 +204,60 @@ class Service final : public MetadataService {
     return absl::UnavailableError("the metadata service is not running");
   }
 
+  // With a mirror, a file that does not fit the keys or the configuration is probably damaged.
+  absl::Status WithRemedy(absl::Status failure) const {
+    if (options_.address.empty()) return failure;  // `openefs dev` has no command for that
+    const auto has_usable_mirror = [this] {
+      const absl::StatusOr<std::string> copy = FindMirrorCopy(files_);
+      return copy.ok() && CheckIdentityFiles(files_, *copy).ok();
+    };
+    const bool is_damage =
+        absl::IsDataLoss(failure) || (absl::IsFailedPrecondition(failure) && has_usable_mirror());
+    if (!is_damage) return failure;
+    return {failure.code(),
+            absl::StrCat(failure.message(), ". Unless other hosts have this metadata, run `",
+                         "systemctl stop openefs-metadata && openefs cluster recover`")};
+  }
+
+  void StartMirror() {
+    const auto groups = [this] {
+      std::vector<GroupId> ids;
+      for (const auto* entry : groups_.AllHere()) ids.push_back(entry->id);
+      return ids;
+    };
+    const auto duplicate = [this](GroupId id, const std::string& to,
+                                  const std::function<bool()>& stops) {
+      if (const std::string damage = scrubber_.DamageOf(id); !damage.empty())
+        return absl::DataLossError(damage);
+      const absl::Status written = groups_.FindEntry(id)->group->WriteBack();
+      return written.ok() ? scrubber_.EngineOf(id)->Duplicate(to, stops) : written;
+    };
+    mirror_ = std::make_unique<Mirror>(
+        Mirror::Source{files_, keys_.node, node_.get(), groups, duplicate}, clock_);
+    mirror_->Start();
+  }
+
+  void RestartToHeal(ScrubbableKv& store, const absl::Status& damage) {
+    if (mirror_ == nullptr || !options_.on_restart_needed || !mirror_->CanRepair()) return;
+    store.MarkDamaged(damage);
+    options_.on_restart_needed();
+  }
+
+  // A recovery from the mirror would find files without their blobs.
+  bool HoldsGarbage(const pb::SegmentRequest& request) const {
+    return mirror_ != nullptr && request.operations_size() == 1 &&
+           request.operations(0).has_list_collectable() &&
+           !request.operations(0).list_collectable().needs_space() && mirror_->IsFarBehind();
+  }
+
   absl::Status OpenStores() {
-    absl::StatusOr<std::unique_ptr<StoreDirectory>> directory = StoreDirectory::Open(
-        options_.directory, {{"role", "metadata"},
-                             {"node", absl::StrCat(options_.node_id)},
-                             {"cluster", absl::BytesToHexString(options_.cluster_id)}});
+    if (!FileExists(options_.directory + "/STORE") && FindMirrorCopy(files_).ok()) {
+      return absl::DataLossError(absl::StrCat(options_.directory,
+                                              " is lost or not mounted, and its mirror is in ",
+                                              options_.mirror_directory));
+    }
+    absl::StatusOr<std::unique_ptr<StoreDirectory>> directory =
+        StoreDirectory::Open(options_.directory, files_.Owner("metadata"));
     if (!directory.ok()) return directory.status();
     directory_ = *std::move(directory);
     root_keys_ = std::make_unique<RootKeyUse>(directory_->path(), options_.root_key);
@@ -256,7 +309,20 @@ class Service final : public MetadataService {
     return absl::OkStatus();
   }
 
+  // A store that is missing must not begin empty while the mirror has it.
+  absl::Status HealIfDamaged(GroupId id) {
+    if (options_.mirror_directory.empty()) return absl::OkStatus();
+    const absl::Status opened = HasRocksKv(StoreOf(id))
+                                    ? OpenRocksKv(StoreOf(id), keys_).status()
+                                    : absl::DataLossError(StoreOf(id) + " is missing");
+    if (!absl::IsDataLoss(opened) && !absl::IsFailedPrecondition(opened)) return absl::OkStatus();
+    const absl::Status healed = HealStore(files_, id, keys_);
+    if (healed.ok() || absl::IsNotFound(healed)) return absl::OkStatus();
+    return absl::DataLossError(absl::StrCat(opened.message(), "; ", healed.message()));
+  }
+
   absl::Status AddGroup(GroupId id) {
+    if (absl::Status healed = HealIfDamaged(id); !healed.ok()) return healed;
     absl::Status usable = CheckNotCondemned(StoreOf(id));
     if (!usable.ok() && !absl::IsFailedPrecondition(usable)) return usable;
     const auto opened = OpenGroup(id, &usable);
@@ -281,7 +347,8 @@ class Service final : public MetadataService {
                                                       .flush_in_background = true,
                                                       .latest_time_ns = LatestTimeOf(id),
                                                       .first_rules = FirstRulesOf(id),
-                                                      .low_space = &low_space_},
+                                                      .low_space = &low_space_,
+                                                      .space = [this] { return Space(); }},
                                          WithRowCache(*std::move(engine)), options_);
     if (absl::Status able = group->CheckRules(); !able.ok()) return able;
     scrubber_.Add(id, rocks);
@@ -330,14 +397,22 @@ class Service final : public MetadataService {
         {{"node", options_.node_id}, {"ahead_ms", *ahead_ms}});
   }
 
+  Group::Space Space() const {
+    const uint64_t free_bytes = free_bytes_;
+    return {.spare_bytes = free_bytes - std::min<uint64_t>(free_bytes, kept_bytes_),
+            .has_half_reserve = free_bytes >= options_.reserve_bytes / 2};
+  }
+
   void CheckSpace() {
     std::error_code unknown;  // that the disk does not say is no reason to refuse anything
     const auto space = std::filesystem::space(options_.directory, unknown);
     free_bytes_ = options_.free_bytes ? options_.free_bytes()
                   : unknown           ? UINT64_MAX
                                       : space.available;
-    low_space_ =
-        IsLowOnSpace(free_bytes_, unknown ? 0 : space.capacity, options_.reserve_bytes, low_space_);
+    const uint64_t capacity = unknown ? 0 : space.capacity;
+    kept_bytes_ = KeptBytes(capacity, options_.reserve_bytes);
+    low_space_ = IsLowOnSpace(free_bytes_, capacity, options_.reserve_bytes, low_space_);
+    wants_packing_ = WantsPacking(free_bytes_, capacity, options_.reserve_bytes);
     ShowSpace(options_.node_id, free_bytes_, reserve_.full());
     CompactDeletedRows(free_bytes_ / 2 < options_.reserve_bytes);  // before writers are refused
     if (!reserve_.Note(free_bytes_)) return;
@@ -421,6 +496,8 @@ class Service final : public MetadataService {
   const MetadataServiceOptions options_;
   replication::Transport* const transport_;
   const Clock* const clock_;
+  const NodeFiles files_{options_.node_id, options_.cluster_id, options_.root_key,
+                         options_.directory, options_.mirror_directory};
   std::unique_ptr<StoreDirectory> directory_;
   std::unique_ptr<RootKeyUse> root_keys_;
   StoreKeys keys_;
@@ -428,7 +505,11 @@ class Service final : public MetadataService {
   GroupTable groups_;
   std::unique_ptr<replication::ReplicaNode> node_;  // goes first: it uses the groups' machines
 
+  std::unique_ptr<Mirror> mirror_;  // null: none is configured
+
   std::atomic<bool> low_space_ = false;
+  std::atomic<bool> wants_packing_ = false;
+  std::atomic<uint64_t> kept_bytes_ = 0;
   DiskReserve reserve_{options_.reserve_bytes};
   std::atomic<uint64_t> free_bytes_{0};
 

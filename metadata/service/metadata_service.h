@@ -43,6 +43,9 @@ struct MetadataServiceOptions {
   std::vector<pb::ReplicaMember> configured;
   // As ReplicaNodeOptions::on_fatal.
   std::function<void(absl::Status)> on_fatal;
+  std::string mirror_directory;  // metadata/mirror/mirror.h; empty: there is no mirror
+  // A store is damaged, and the next start replaces it from the mirror. Any thread.
+  std::function<void()> on_restart_needed;
   std::vector<GroupId> groups = {kSystemGroup, kFirstNamespaceGroup};  // beside placed ones
   int64_t lease_ms = 60'000;
   int64_t election_timeout_ms = kMinElectionTimeoutMs;
@@ -77,10 +80,13 @@ struct MetadataStatus {
     int64_t time_ms = 0;    // that its entries have reached
     uint64_t segments = 0;  // that it has served since the process began
     uint64_t store_bytes = 0;
+    std::string damage = {};  // that scrubbing has found
   };
   std::map<GroupId, Machine> machines;
   bool full = false;  // less than the reserve is free
   bool low_space = false;
+  bool wants_packing = false;
+  pb::MetadataNodeStatus::Mirror mirror;
   uint64_t free_bytes = 0;
   size_t root_keys = 0;  // that its files need: 2 while the root key is being changed
   std::map<NodeId, std::string> sick_data_disks;  // and why, if it leads the system group

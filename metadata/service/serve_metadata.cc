@@ -174,6 +174,8 @@ void ServeStatus(const MetadataService* service, RelayService* relay, const Link
   answer.set_lease_seconds(static_cast<uint32_t>(status.lease_ms / 1000));
   answer.set_full(status.full);
   answer.set_low_space(status.low_space);
+  answer.set_wants_packing(status.wants_packing);
+  *answer.mutable_mirror() = status.mirror;
   answer.set_free_bytes(status.free_bytes);
   answer.set_root_keys(static_cast<uint32_t>(status.root_keys));
   FillNode(status, &answer);
@@ -193,6 +195,7 @@ void ServeStatus(const MetadataService* service, RelayService* relay, const Link
     added->set_rules(machine->second.rules);
     added->set_segments(machine->second.segments);
     added->set_store_bytes(machine->second.store_bytes);
+    added->set_damage(ToValidUtf8(machine->second.damage));
     added->set_time_ms(machine->second.time_ms);
   }
   hints.Report(&answer);

@@ -36,8 +36,19 @@ void StoreScrubber::Add(GroupId group, ScrubbableKv* engine) {
   replicas_.push_back({.group = group, .engine = engine});
 }
 
-void StoreScrubber::Start(replication::ReplicaNode* node) {
+ScrubbableKv* StoreScrubber::EngineOf(GroupId group) const {
+  const MutexLock lock(mu_);
+  return std::ranges::find(replicas_, group, &Replica::group)->engine;
+}
+
+std::string StoreScrubber::DamageOf(GroupId group) const {
+  const MutexLock lock(mu_);
+  return damage_.contains(group) ? damage_.at(group) : "";
+}
+
+void StoreScrubber::Start(replication::ReplicaNode* node, Heal heal) {
   node_ = node;
+  heal_ = std::move(heal);
   worker_.Start("meta-scrub", kScrubPollMs, [this] {
     Replica* const replica = NextDue();
     if (replica == nullptr) return kScrubPollMs;
@@ -66,6 +77,10 @@ uint64_t StoreScrubber::Scrub(Replica& replica) {
   const metrics::Labels labels = {{"node", std::to_string(self_)},
                                   {"group", std::to_string(replica.group)}};
   const bool was_damaged = std::exchange(replica.damaged, absl::IsDataLoss(step.status()));
+  if (replica.damaged != was_damaged) {
+    const MutexLock lock(mu_);
+    damage_[replica.group] = replica.damaged ? std::string(step.status().message()) : "";
+  }
   metrics::GetGauge("openefs_metadata_store_damaged",
                     "1 while this replica's store is known to be damaged.", labels)
       .Set(replica.damaged ? 1 : 0);
@@ -98,6 +113,7 @@ void StoreScrubber::Repair(Replica& replica, const absl::Status& damage) {
     return node_->Rebuild(replica.group, damage);
   }
   replica.needed_ms = now_ms;
+  if (heal_ && group.is_leader) heal_(*replica.engine, damage);
   // A new member would refuse the snapshots of this store.
   if (group.is_leader && now_ms >= replica.next_transfer_ms) {
     replica.next_transfer_ms = now_ms + kScrubRetryMs;

@@ -4,6 +4,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
+#include <map>
+#include <string>
 
 #include "common/clock.h"
 #include "common/mutex.h"
@@ -20,8 +23,14 @@ class StoreScrubber {
 
   // Engines and node must live until Stop. Add may be called from any thread.
   void Add(GroupId group, ScrubbableKv* engine);
-  void Start(replication::ReplicaNode* node);
+  // `heal` is offered each damaged store that its group cannot do without, again and again.
+  using Heal = std::function<void(ScrubbableKv&, const absl::Status& damage)>;
+  void Start(replication::ReplicaNode* node, Heal heal = nullptr);
   void Stop();
+
+  // Any thread.
+  ScrubbableKv* EngineOf(GroupId group) const;
+  std::string DamageOf(GroupId group) const;  // empty: none was found
 
  private:
   struct Replica {
@@ -43,7 +52,10 @@ class StoreScrubber {
   const Clock* const clock_;
   replication::ReplicaNode* node_ = nullptr;
 
-  Mutex mu_;
+  Heal heal_;
+
+  mutable Mutex mu_;
+  std::map<GroupId, std::string> damage_ ABSL_GUARDED_BY(mu_);
   std::deque<Replica> replicas_ ABSL_GUARDED_BY(mu_);  // the elements belong to worker_
 
   PeriodicWorker worker_{PeriodicWorker::Priority::kBackground};

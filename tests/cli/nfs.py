@@ -6,7 +6,7 @@ import time
 
 import dev
 
-OK, IO, DELAY = 0, 5, 10008
+OK, IO, DELAY, BADSESSION = 0, 5, 10008, 10052
 
 CHANNEL = struct.pack(">7I", 0, 1 << 18, 1 << 18, 4096, 16, 1, 0)
 ROOT = struct.pack(">9I", 1, 20, 0, 0, 0, 0, 0, 0, 0)  # AUTH_SYS: user 0 of a host without a name; no verifier
@@ -24,8 +24,8 @@ def opaque(data):
 class Client:
     """One session. A `with` statement ends its connection."""
 
-    def __init__(self, address, port, source=""):
-        self.connection = socket.create_connection((address, port), timeout=30, source_address=(source, 0) if source else None)
+    def __init__(self, address, port, source="", timeout=30):
+        self.connection = socket.create_connection((address, port), timeout=timeout, source_address=(source, 0) if source else None)
         self.answers = self.connection.makefile("rb")
         try:
             self.create_session()
@@ -92,6 +92,14 @@ class Client:
         read = u32(25) + CURRENT + struct.pack(">QI", 0, count)
         status, results = self.call(*self.reach(name), read, u32(4, 0) + CURRENT)
         return results[-24 - count:-24] if status == OK else status  # before the result of CLOSE
+
+    def read_whole(self, name, size):
+        """The bytes of a file in the root that should have this size, or the status. It creates nothing."""
+        status, results = self.call(u32(24), u32(15) + opaque(name), u32(25) + bytes(16) + struct.pack(">QI", 0, size + 4))
+        return results[76:76 + struct.unpack(">I", results[72:76])[0]] if status == OK else status
+
+    def remove(self, name):
+        return self.call(u32(24), u32(28) + opaque(name))[0]
 
     def verify(self, name, data):
         """Fails unless the file begins with `data`. Like any client, it sends the request again after NFS4ERR_DELAY."""

@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "common/blob_ids.h"
+#include "common/files.h"
 #include "datastore/node/record.h"
 #include "tests/datastore/node_driver.h"
 
@@ -444,7 +445,30 @@ TEST_CASE("a store that lost its identity is refused") {
   TestDirectory directory;
   { REQUIRE(Put(*OpenNode(NodeOptions(directory.path())), Fragment(1), "x").ok()); }
   std::filesystem::remove(directory.path() + "/store_id");
+  std::filesystem::remove(directory.path() + "/store_id.spare");
   CHECK(absl::IsFailedPrecondition(LocalDataNode::Open(NodeOptions(directory.path())).status()));
+}
+
+TEST_CASE("a damaged identity is restored from its spare") {
+  TestDirectory directory;
+  { REQUIRE(Put(*OpenNode(NodeOptions(directory.path())), Fragment(1), "x").ok()); }
+  const std::string path = directory.path() + GENERATE("/store_id", "/STORE", "/store_id.spare");
+  REQUIRE(WriteFileDurably(path, std::string(16, 'x')).ok());
+  CHECK(Get(*OpenNode(NodeOptions(directory.path())), Fragment(1), 0, 1).value() == "x");
+}
+
+TEST_CASE("rebuilding the index under a wrong identity keeps the segments") {
+  TestDirectory directory;
+  const std::string bytes = TestBytes(20'000, 1);
+  { REQUIRE(Put(*OpenNode(NodeOptions(directory.path())), Fragment(1), bytes).ok()); }
+  REQUIRE(WriteFileDurably(directory.path() + "/store_id", std::string(16, 'x')).ok());
+  std::filesystem::remove(directory.path() + "/store_id.spare");
+  std::filesystem::remove_all(directory.path() + "/index");
+  OpenNode(NodeOptions(directory.path()));
+  std::string kept;
+  for (const auto& file : std::filesystem::directory_iterator(directory.path() + "/segments"))
+    kept += ReadSmallFile(file.path(), size_t{64} << 20).value();
+  CHECK(kept.find(bytes.substr(0, 100)) != std::string::npos);
 }
 
 TEST_CASE("what is too large is refused") {

@@ -92,6 +92,22 @@ TEST_CASE("packing: idle files leave under 400 bytes, and deleting half frees ha
     WARN(before << " bytes per file, then " << after << "; after deletions " << overhead);
 }
 
+TEST_CASE("packing: a transfer's destination has packs at once") {
+  TendedVolume fs;
+  WriteSmallFiles(fs, 2 * kFilesPerPack);
+  const uint64_t inline_bytes = fs.Measure().inline_bytes;
+  const Stream stream = fs.volume.Send(metadata::kEmptyState, fs.volume.Snapshot().number());
+  const uint64_t before = BytesOfAllRows(fs);
+  Volume sink(&fs.world, 1);
+  control::Transfer transfer = sink.Receive(metadata::kEmptyState, false);
+  RequireOk(WriteStream(transfer, stream));
+  RequireOk(transfer.Commit());
+  CHECK(BytesOfAllRows(fs) - before < inline_bytes / 10);
+  CHECK(fs.world.blobs.count() <= 3);
+  RequireSame(sink.Dump(), fs.volume.Dump());
+  fs.world.RequireClean();
+}
+
 TEST_CASE("packing: space returns also with snapshots, clones and key rotation") {
   TendedVolume fs(metadata::kNewestRules, GENERATE(1, 2));
   fs.EnablePacking();

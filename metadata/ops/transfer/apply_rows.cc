@@ -16,6 +16,20 @@ namespace {
 // The sizes that a stream claims are verified only at its end, and must not overflow the usage.
 constexpr int64_t kMaxClaimedBytes = int64_t{1} << 60;
 
+bool IsPartOfPack(const OperationContext& context, const pb::ApplyRows::Row& row) {
+  return context.environment.rules >= kRulesPackedTransfers && row.packed_length() != 0;
+}
+
+uint64_t StoredBytesOf(const OperationContext& context, const pb::ApplyRows::Row& row) {
+  return IsPartOfPack(context, row) ? row.packed_length() : row.blob().length();
+}
+
+bool LiesInStandardPack(const pb::ApplyRows::Row& row) {
+  return uint64_t{row.packed_offset()} + row.packed_length() <= row.blob().length() &&
+         row.blob().length() <= kMaxIoBytes &&
+         FromProto(row.blob().id()).storage_class() == StorageClass::kStandard;
+}
+
 absl::Status CheckAppliedRows(const OperationContext& context, const pb::ApplyRows& request,
                               const pb::TransferState& state) {
   if (request.after() > state.cursor())
@@ -29,8 +43,10 @@ absl::Status CheckAppliedRows(const OperationContext& context, const pb::ApplyRo
       return InvalidChange(change.key(), "too much inline data");
     if (context.environment.rules < kRulesFencedCopies && IsLostExtent(change))
       return InvalidChange(change.key(), "a malformed extent");
+    if (IsPartOfPack(context, row) && !LiesInStandardPack(row))
+      return InvalidChange(change.key(), "an extent outside its pack");
     OPENEFS_RETURN_IF_ERROR(
-        CheckChangeRow(context.fs_id, change, change.data().size() + row.blob().length()));
+        CheckChangeRow(context.fs_id, change, change.data().size() + StoredBytesOf(context, row)));
   }
   return absl::OkStatus();
 }
@@ -45,10 +61,16 @@ absl::Status ApplyStreamedRow(OperationContext& context, const pb::ApplyRows::Ro
   auto extent = ParseStored<pb::ExtentRecord>(change.key(), change.value());
   const BlobId blob = FromProto(row.blob().id());
   if (row.has_blob()) {
-    if (BlobIsKnown(context.txn, blob) || CheckNewBlob(context, row.blob()) != pb::FS_OK)
+    const bool is_packed = IsPartOfPack(context, row);  // earlier rows have made its pack known
+    if ((!is_packed && BlobIsKnown(context.txn, blob)) ||
+        CheckNewBlob(context, row.blob()) != pb::FS_OK)
       return absl::AbortedError("the blob is not new");
-    *extent.mutable_blob()->mutable_id() = ToProto(blob);
-    extent.mutable_blob()->set_blob_length(row.blob().length());
+    pb::BlobExtent& range = *extent.mutable_blob();
+    *range.mutable_id() = ToProto(blob);
+    range.set_blob_length(row.blob().length());
+    if (is_packed) range.set_blob_offset(row.packed_offset());
+    range.set_tracked(is_packed);
+    range.set_packed(is_packed);
   } else {
     extent.set_inline_data(change.data());
   }

@@ -207,6 +207,13 @@ class ReplicaNode {
   // or after timeout_ms. Not on a thread of the node.
   virtual void HandOver(int64_t timeout_ms) = 0;
 
+  // As LogStore::Read. The entries need not be committed. Any thread, while the node runs.
+  virtual absl::StatusOr<std::vector<raft::Entry>> ReadLog(GroupId, uint64_t /*from*/,
+                                                           size_t /*max_entries*/,
+                                                           size_t /*max_bytes*/) const {
+    return absl::UnimplementedError("this node's log cannot be read");
+  }
+
   // Any thread. Leader is a hint: only a ReadBarrier proves it.
   virtual GroupStatus Status(GroupId group) const = 0;
   virtual NodeState State() const = 0;

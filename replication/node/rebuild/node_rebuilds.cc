@@ -25,9 +25,7 @@ absl::Status Mark(GroupId id, const absl::Status& why, Identity* identity, const
   const auto is_there = [](const auto& entry) { return !entry.second.removed(); };
   const auto& members = identity->members();
   if (!identity->formed() || std::none_of(members.begin(), members.end(), is_there)) {
-    return absl::DataLossError(absl::StrCat(
-        why.message(),
-        "; no other replica is known that could have the lost data: restore a backup"));
+    return absl::DataLossError(absl::StrCat(why.message(), "; the group has no other replica"));
   }
   return identity->RecordRebuild(
       MarkToRebuild(identity->FindRebuild(id), id, std::string(why.message()), clock->WallMs()));

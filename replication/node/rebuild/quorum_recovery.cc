@@ -13,6 +13,8 @@ namespace {
 
 constexpr int kEpochShift = 32;
 
+}  // namespace
+
 absl::Status ReplayInto(StateMachine* machine, const std::vector<raft::Entry>& entries) {
   for (const raft::Entry& entry : entries) {
     CommittedEntry committed{.index = entry.index, .term = entry.term};
@@ -24,8 +26,6 @@ absl::Status ReplayInto(StateMachine* machine, const std::vector<raft::Entry>& e
   }
   return absl::OkStatus();
 }
-
-}  // namespace
 
 uint64_t FirstTermOfNewEpoch(uint64_t term, int64_t wall_ms, NodeId self) {
   constexpr int64_t kUnixSecondsAt2020 = 1'577'836'800;

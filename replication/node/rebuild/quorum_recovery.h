@@ -30,6 +30,9 @@ bool MayDropReplica(const GroupStatus& system, const GroupStatus& replica, NodeI
 
 bool IsFencedBy(const raft::Raft& replica, const pb::RaftMessage& message);
 
+// Applies `entries` as committed ones.
+absl::Status ReplayInto(StateMachine* machine, const std::vector<raft::Entry>& entries);
+
 class QuorumRecovery {
  public:
   // Errors: those of LogStore::Open and Identity::Open.

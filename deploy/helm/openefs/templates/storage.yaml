@@ -94,6 +94,7 @@ spec:
             - {name: state, mountPath: /var/lib/openefs}
             - {name: config, mountPath: /etc/openefs, readOnly: true}
             - {name: root-key, mountPath: /run/openefs/keys, readOnly: true}
+            - {name: disk-{{ (first $disks).name }}, mountPath: /disks/{{ (first $disks).name }}}  # for the mirror
         {{- range $nth, $disk := $disks }}
         {{- $port := add 9102 (mul 10 $nth) }}
         - name: disk{{ add1 $nth }}
@@ -156,6 +157,7 @@ spec:
             - {name: config, mountPath: /etc/openefs}
             - {name: settings, mountPath: /run/openefs/settings, readOnly: true}
             - {name: root-key, mountPath: /run/openefs/keys, readOnly: true}
+            - {name: disk-{{ (first $disks).name }}, mountPath: /disks/{{ (first $disks).name }}}  # for `cluster recover`
             - {name: tmp, mountPath: /tmp}
             {{- range $keys }}
             - {name: csi-{{ . }}, mountPath: /run/openefs/csi-{{ . }}, readOnly: true}

@@ -1,0 +1,31 @@
+// The part of `openefs cluster recover` that mends this node's own directory.
+#pragma once
+
+#include <set>
+
+#include "absl/status/statusor.h"
+#include "common/config/role_config.h"
+#include "common/crypto/root_key.h"
+
+namespace openefs::cli {
+
+// Root becomes the user of the node, who must be able to read the new files.
+absl::Status BecomeOwnerOfNode(const RoleConfig& config, bool creates_directory);
+
+struct LocalRepairOptions {
+  bool salvage = false;
+  bool dry_run = false;
+  bool yes = false;
+};
+
+struct LocalRepair {
+  bool was_needed = false;
+  bool has_peers = false;
+  std::set<GroupId> to_recover;
+};
+
+// Prints what is wrong, asks for confirmation, and prints what it has done and what is lost.
+absl::StatusOr<LocalRepair> RepairLocalNode(const RoleConfig& config, const RootKeyPtr& root_key,
+                                            const LocalRepairOptions& options);
+
+}  // namespace openefs::cli

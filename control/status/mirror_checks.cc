@@ -1,0 +1,82 @@
+// The health checks of damaged metadata stores, and of the mirror that protects a sole voter.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "common/text.h"
+#include "control/status/health_checks.h"
+#include "control/status/phrases.h"
+#include "metadata/rules.h"
+
+namespace openefs::control {
+namespace {
+
+using MirrorReport = pb::MetadataNodeStatus::Mirror;
+
+constexpr uint64_t kMirrorLateMs = 30'000;
+constexpr char kMirrorCommand[] = "openefs cluster mirror";
+
+bool IsSoleVoter(const pb::MetadataNodeStatus& node) {
+  return std::ranges::any_of(node.groups(), [](const auto& group) {
+    return group.is_leader() && group.voters_size() == 1;
+  });
+}
+
+}  // namespace
+
+void HealthChecks::CheckStores(const std::string& who, const std::string& where,
+                               const pb::MetadataNodeStatus& node) {
+  const MirrorReport& mirror = node.mirror();
+  for (const auto& group : node.groups()) {
+    if (group.damage().empty() || !group.rebuild().empty()) continue;
+    const bool heals = group.voters_size() > 1 || mirror.state() == MirrorReport::FOLLOWING;
+    Add(Health::kDegraded, heals ? DataSafety::kSafe : DataSafety::kAtRisk,
+        absl::StrCat(who, " has a damaged store in group ", group.group(), ": ", group.damage(),
+                     "."),
+        heals ? Remedy()
+              : Remedy{"systemctl stop openefs-metadata && openefs cluster recover --salvage",
+                       where + "; reading the damaged rows would stop the node"});
+  }
+  if (!mirror.replaced().empty()) {
+    std::string remove = "rm -r";
+    for (const std::string& path : mirror.replaced())
+      absl::StrAppend(&remove, " ", AsShellWord(ToValidUtf8(path)));
+    Degrade(who + " has replaced a damaged store, so its disk may be failing.",
+            {remove, where + ", after checking `dmesg`; only the damaged store is removed"});
+  }
+  const std::string what =
+      absl::StrCat("The mirror of the metadata in ", ToValidUtf8(mirror.directory()));
+  if (mirror.state() == MirrorReport::FAILING) {
+    Add(Health::kDegraded, DataSafety::kAtRisk,
+        absl::StrCat(what, " fails: ", mirror.problem(), "."),
+        {kMirrorCommand,
+         where + ", unless its disk can be mounted or freed; it takes another disk"});
+  } else if (mirror.lag_ms() > kMirrorLateMs) {
+    Add(Health::kDegraded, DataSafety::kAtRisk,
+        absl::StrCat(what, " is ", mirror.lag_ms() / 1'000, " s behind. Garbage collection waits."),
+        {"dmesg",
+         absl::StrCat(where, "; if that disk is slow: ", kMirrorCommand, " --disk OTHER")});
+  }
+}
+
+void HealthChecks::AdviseOnMirror() {
+  for (const auto& [id, node] : seen_.metadata_nodes) {
+    if (!IsSoleVoter(node) || map_.placement_groups().empty() ||
+        node.max_rules() < metadata::kRulesStaleOrphans)
+      continue;
+    const MirrorReport& mirror = node.mirror();
+    const bool has_other_disk = std::ranges::any_of(seen_.data_nodes, [&](const auto& each) {
+      return each.second.volume_id() != mirror.volume_id();
+    });
+    if (mirror.state() == MirrorReport::NONE) {
+      Advise(
+          "The metadata has one copy, so one bad sector can stop every file system.",
+          {kMirrorCommand, "it keeps a second one on a data disk, and restarts the metadata node"});
+    } else if (mirror.shares_volume() && has_other_disk && hosts_.size() == 1) {
+      Advise(
+          "The metadata and its mirror are on the same disk.",
+          {kMirrorCommand, "it moves the mirror to another disk, and restarts the metadata node"});
+    }
+  }
+}
+
+}  // namespace openefs::control

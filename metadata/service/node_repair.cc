@@ -1,0 +1,256 @@
+#include "metadata/service/node_repair.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "common/assign_or_return.h"
+#include "common/crypto/root_key_proof.h"
+#include "common/files.h"
+#include "common/return_if_error.h"
+#include "common/shards.h"
+#include "metadata/mirror/mirror_copy.h"
+#include "metadata/mirror/replay.h"
+#include "metadata/mirror/restore_store.h"
+#include "metadata/salvage/salvage.h"
+#include "metadata/schema/keys.h"
+#include "replication/log/log_archive.h"
+#include "replication/log/log_store.h"
+#include "replication/log/set_aside.h"
+#include "replication/node/io/identity.h"
+#include "replication/node/snapshot/snapshot_files.h"
+
+namespace openefs::metadata {
+namespace {
+
+constexpr char kRootKeyProofFile[] = "root-key-proof";
+
+absl::StatusOr<std::unique_ptr<replication::LogStore>> OpenOwnLog(const NodeFiles& files,
+                                                                  const NodeKeyPtr& node_key) {
+  return replication::LogStore::Open({.directory = LogDirectoryIn(files.directory),
+                                      .node_id = files.node_id,
+                                      .cluster_id = files.cluster_id,
+                                      .node_key = node_key});
+}
+
+// The node's keys are known to be right, so a file that they do not open is damaged.
+bool IsOfDamage(const absl::Status& status) {
+  return absl::IsDataLoss(status) || absl::IsFailedPrecondition(status) || absl::IsNotFound(status);
+}
+
+}  // namespace
+
+// ---- what is wrong
+
+absl::StatusOr<NodeRepair> NodeRepair::Examine(NodeFiles files, bool salvage) {
+  NodeRepair repair(std::move(files), salvage);
+  const NodeFiles& node = repair.files_;
+  auto lock = StoreDirectory::OpenForReading(node.directory, node.Owner("metadata"));
+  if (absl::IsAlreadyExists(lock.status())) return lock.status();
+  if (lock.ok()) repair.lock_ = *std::move(lock);
+  repair.copy_ = FindMirrorCopy(node).value_or("");
+  if (!repair.copy_.empty()) repair.ExamineIdentity();
+  const bool is_own = repair.bad_files_.empty();
+  const std::string& identity = is_own ? node.directory : repair.copy_;
+  if (is_own) {
+    OPENEFS_RETURN_IF_ERROR(lock.status());
+    OPENEFS_RETURN_IF_ERROR(CheckRootKey(node.directory, node.root_key.get()));
+    // Recovery explains a directory that never had a log.
+    if (!replication::Identity::Exists(LogDirectoryIn(node.directory))) return repair;
+  }
+  OPENEFS_ASSIGN_OR_RETURN(NodeKeyPtr node_key, LoadNodeKey(identity, node.root_key));
+  repair.keys_ = {std::move(node_key), node.root_key};
+  OPENEFS_ASSIGN_OR_RETURN(repair.groups_, GroupsIn(identity, node.node_id));
+  OPENEFS_ASSIGN_OR_RETURN(
+      const auto own,
+      replication::Identity::Open(LogDirectoryIn(identity), node.node_id, SystemRandom::Get()));
+  repair.has_peers_ = std::ranges::any_of(
+      own->members(), [](const auto& member) { return !member.second.removed(); });
+  // Other voters may have what this node has lost, and it rebuilds from them by itself.
+  if (repair.is_lost_ || (repair.has_peers_ && repair.copy_.empty() && !salvage)) return repair;
+  OPENEFS_RETURN_IF_ERROR(repair.ExamineStores());
+  if (is_own) OPENEFS_RETURN_IF_ERROR(repair.ExamineLog());
+  return repair;
+}
+
+void NodeRepair::ExamineIdentity() {
+  if (!CheckIdentityFiles(files_, copy_).ok()) return;  // the root key may be the wrong one
+  const std::string& own = files_.directory;
+  const std::string incarnation = IncarnationIn(own, files_.node_id);
+  is_lost_ = incarnation.empty() ? !FileExists(own + "/STORE")
+                                 : incarnation != IncarnationIn(copy_, files_.node_id);
+  if (is_lost_) {
+    bad_files_.assign(std::begin(kIdentityFiles), std::end(kIdentityFiles));
+    problems_.push_back(absl::StrCat(own, " has lost the metadata, and ", copy_, " has it"));
+    return;
+  }
+  // The file of the node's keys only grows, and one of its keys may be damaged.
+  const std::string key = ReadSmallFile(absl::StrCat(own, "/", kNodeKeyFile)).value_or("");
+  const std::string spare = ReadSmallFile(absl::StrCat(copy_, "/", kNodeKeyFile)).value_or("");
+  for (const std::string name : kIdentityFiles) {
+    if (!CheckIdentityFile(files_, own, name).ok() ||
+        (name == kNodeKeyFile && !key.ends_with(spare)))
+      bad_files_.push_back(name);
+  }
+  if (!CheckRootKey(own, files_.root_key.get()).ok() &&
+      CountProofs(ReadRootKeyProofs(own).value_or("")) <= 1)
+    bad_files_.emplace_back(kRootKeyProofFile);
+  for (const std::string& name : bad_files_)
+    problems_.push_back(absl::StrCat(own, "/", name, " is missing or damaged"));
+}
+
+absl::Status NodeRepair::ExamineStores() {
+  for (const GroupId group : groups_) {
+    const auto index = VerifyGroupStore(GroupDirectory(files_.directory, group), keys_.node);
+    if (index.ok()) {
+      applied_[group] = *index;
+    } else {
+      problems_.push_back(absl::StrCat("group ", group, ": ", index.status().message()));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status NodeRepair::ExamineLog() {
+  if (has_peers_ && copy_.empty()) return absl::OkStatus();
+  absl::Status log = CheckLog();
+  if (!IsOfDamage(log)) return log;
+  problems_.emplace_back(log.message());
+  return absl::OkStatus();
+}
+
+absl::Status NodeRepair::CheckLog() const {
+  OPENEFS_ASSIGN_OR_RETURN(const auto store, OpenOwnLog(files_, keys_.node));
+  LogPositions mirrored;
+  if (!copy_.empty()) mirrored = FindEndsOfCopy(copy_, keys_.node).value_or(LogPositions());
+  for (const auto& [group, applied] : applied_) {
+    OPENEFS_ASSIGN_OR_RETURN(const auto log, store->Load(group, UINT64_MAX));
+    const uint64_t known = std::max(applied, mirrored[group].index);
+    if (applied + 1 >= log.contents.first_index && known <= log.contents.last_index) continue;
+    return absl::DataLossError(
+        absl::StrCat("group ", group, ": the log has entries ", log.contents.first_index, " to ",
+                     log.contents.last_index, ", but needs ", applied + 1, " to ", known));
+  }
+  return absl::OkStatus();
+}
+
+// ---- mending it
+
+absl::Status NodeRepair::RestoreIdentity() {
+  const std::string& own = files_.directory;
+  std::error_code error;
+  if (is_lost_) {
+    std::vector<std::string> leftovers;
+    for (const auto& entry : std::filesystem::directory_iterator(own, error)) {
+      const std::string name = entry.path().filename();
+      if (name != "LOCK" && name != "lost+found" && !name.starts_with("damaged-"))
+        leftovers.push_back(entry.path());
+    }
+    for (const std::string& path : leftovers) OPENEFS_RETURN_IF_ERROR(SetAside(path));
+  }
+  std::filesystem::create_directories(LogDirectoryIn(own), error);
+  if (error) return absl::PermissionDeniedError(absl::StrCat(own, ": ", error.message()));
+  for (const std::string& name : bad_files_) {
+    OPENEFS_RETURN_IF_ERROR(SetAside(absl::StrCat(own, "/", name)));
+    OPENEFS_RETURN_IF_ERROR(CopyIdentityFile(copy_, own, name));
+  }
+  if (lock_ == nullptr) {
+    OPENEFS_ASSIGN_OR_RETURN(lock_, StoreDirectory::Open(own, files_.Owner("metadata")));
+  }
+  return absl::OkStatus();
+}
+
+std::string NodeRepair::NameOf(FileSystemId fs) const {
+  const auto system = ReadRocksKv(GroupDirectory(files_.directory, kSystemGroup), keys_.node);
+  std::string row;
+  pb::FileSystem record;
+  if (system.ok() && (*system)->Get(keys::FileSystem(fs), &row) && record.ParseFromString(row))
+    return record.name();
+  return absl::StrCat("file system ", absl::Hex(fs));
+}
+
+absl::Status NodeRepair::Salvage(GroupId group, Outcome* outcome) {
+  uint64_t last_index = 0;
+  const auto note = [&](GroupId of, const replication::raft::Entry& entry) {
+    if (of == group) last_index = entry.index;
+    return absl::OkStatus();
+  };
+  OPENEFS_RETURN_IF_ERROR(
+      replication::ScanLog(LogDirectoryIn(files_.directory), keys_.node.get(), note));
+  OPENEFS_ASSIGN_OR_RETURN(const std::string built, ClearBuildingSite(files_, group));
+  const absl::StatusOr<Salvaged> salvaged =
+      SalvageStore(GroupDirectory(files_.directory, group), built, group, keys_, last_index);
+  if (!salvaged.ok()) {
+    replication::RemoveTree(built).IgnoreError();
+    return {salvaged.status().code(),
+            absl::StrCat("group ", group, " cannot be salvaged: ", salvaged.status().message(),
+                         ". Restore a backup on a new cluster (docs/operators/backups.md)")};
+  }
+  outcome->lines.push_back(absl::StrCat("group ", group, " is salvaged"));
+  for (const auto& [fs, losses] : salvaged->losses) {
+    const std::string name = NameOf(fs);
+    for (const std::string& line : losses.lines)
+      outcome->lines.push_back(absl::StrCat("  ", name, " ", line));
+    if (losses.is_read_only)
+      outcome->lines.push_back("  " + name + " is read-only: copy its files to a new file system");
+  }
+  if (salvaged->lost_position)
+    outcome->lines.emplace_back("  its latest changes, which only the log had, may be lost");
+  outcome->to_recover.insert(group);
+  return ReplaceStore(files_, group, built);
+}
+
+// With `salvage_`, the mirror is still the better source if the log continues it.
+absl::Status NodeRepair::ReplaceDamagedStore(GroupId group, Outcome* outcome) {
+  const bool is_there = FindRocksStore(GroupDirectory(files_.directory, group)).ok();
+  absl::Status restored = HealStore(files_, group, keys_);
+  if (!restored.ok() && salvage_ && is_there) return Salvage(group, outcome);
+  if (!restored.ok() && !copy_.empty()) {
+    const absl::StatusOr<std::string> built = BuildStoreFromMirror(files_, copy_, group, keys_);
+    restored = built.ok() ? ReplaceStore(files_, group, *built) : built.status();
+  }
+  if (restored.ok()) {
+    outcome->lines.push_back(absl::StrCat("group ", group, " is restored from the mirror"));
+    return restored;
+  }
+  return absl::DataLossError(absl::StrCat(
+      "group ", group, ": ", restored.message(),
+      is_there
+          ? ". `openefs cluster recover --salvage` keeps all that can be read, and names the rest"
+          : ". Mount its disk, or restore a backup on a new cluster"));
+}
+
+// The stores take all entries that can be read, so the log can begin anew.
+absl::Status NodeRepair::RebuildLog(Outcome* outcome) {
+  for (const GroupId group : groups_) {
+    OPENEFS_ASSIGN_OR_RETURN(
+        const Replayed replayed,
+        ReplayLogs(GroupDirectory(files_.directory, group), group, keys_, copy_, files_.directory));
+    std::string line = absl::StrCat(
+        "group ", group, " has its changes up to ",
+        absl::FormatTime("%F %T UTC", absl::FromUnixMillis(replayed.time_ms), absl::UTCTimeZone()));
+    if (const uint64_t lost = replayed.last_seen_index - replayed.applied_index; lost > 0)
+      absl::StrAppend(&line, "; ", lost, " later log entries are lost");
+    outcome->lines.push_back(std::move(line));
+    outcome->to_recover.insert(group);
+  }
+  return replication::SetSegmentsAside(PosixFileSystem(), LogDirectoryIn(files_.directory));
+}
+
+absl::Status NodeRepair::Run(Outcome* outcome) && {
+  if (!bad_files_.empty()) OPENEFS_RETURN_IF_ERROR(RestoreIdentity());
+  const std::unique_ptr<StoreDirectory> lock = std::move(lock_);
+  for (const GroupId group : groups_) {
+    if (applied_.contains(group)) continue;
+    OPENEFS_RETURN_IF_ERROR(ReplaceDamagedStore(group, outcome));
+    OPENEFS_ASSIGN_OR_RETURN(applied_[group],
+                             VerifyGroupStore(GroupDirectory(files_.directory, group), keys_.node));
+  }
+  if (has_peers_ && copy_.empty()) return absl::OkStatus();
+  absl::Status log = CheckLog();
+  return IsOfDamage(log) ? RebuildLog(outcome) : log;
+}
+
+}  // namespace openefs::metadata
