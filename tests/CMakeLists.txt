@@ -201,7 +201,7 @@ if(NOT OPENEFS_SANITIZE)
   system_test("cli: flipped bits" ${waiting_slots} 600
     ${python} ${damage}/flipped_bits_test.py $<TARGET_FILE:openefs> -v Killed Salvage)
   system_test("cli: lost and full disks" ${waiting_slots} 600 ${python} ${damage}/disks_test.py $<TARGET_FILE:openefs> -v
-    -k root_key_suffice -k another_program_fills_the_only_disk)
+    -k abandoned_mirror -k disk_returns -k another_program_fills_the_only_disk)
   long_test("damage: flipped bits" env OPENEFS_OFFSETS=10 ${scaled} ${python} ${damage}/flipped_bits_test.py $<TARGET_FILE:openefs> -v)
   long_test("damage: lost and full disks" ${scaled} ${python} ${damage}/disks_test.py $<TARGET_FILE:openefs> -v)
   long_test("damage: small files fit back" ${scaled} ${python} ${damage}/small_files_test.py $<TARGET_FILE:openefs> -v)

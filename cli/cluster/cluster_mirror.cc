@@ -26,7 +26,7 @@
 #include "common/paths.h"
 #include "common/return_if_error.h"
 #include "common/text_file.h"
-#include "replication/node/snapshot/snapshot_files.h"
+#include "metadata/mirror/mirror_copy.h"
 
 namespace openefs::cli {
 namespace {
@@ -122,7 +122,9 @@ absl::Status SetUpMirror(const MirrorOptions& options) {
   OPENEFS_RETURN_IF_ERROR(AwaitMirror(options.host, metadata));
   // Nothing keeps it current any more. Its disk may be the one that has failed.
   if (before != metadata.config.mirror_dir && before.ends_with(MirrorDirectoryOn({})))
-    replication::RemoveTree(before).IgnoreError();
+    ::openefs::metadata::RemoveMirrorCopies({0, "", nullptr, "", before}, "",
+                                            /*keeps_complete=*/false)
+        .IgnoreError();
   SafePrintf("the metadata is mirrored in %s\n", metadata.config.mirror_dir);
   return absl::OkStatus();
 }

@@ -53,8 +53,8 @@ void PrintGrowthNotice(const pb::ClusterMap& map) {
   PrintNotice(control::HasThreeZones(map, Pool())
                   ? "The cluster now spreads over three zones. It needs its first host until "
                     "`openefs cluster status` calls the data safe."
-                  : "All data is on the first host, and does not survive its loss or that of its "
-                    "metadata disk. It spreads once three zones have hosts; to add one: openefs "
+                  : "All data is on the first host, and does not survive its loss. "
+                    "It spreads once three zones have hosts; to add one: openefs "
                     "cluster token create");
 }
 

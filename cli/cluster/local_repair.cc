@@ -48,11 +48,10 @@ absl::StatusOr<LocalRepair> RepairLocalNode(const RoleConfig& config, const Root
   LocalRepair result{!repair->problems().empty(), repair->has_peers(), {}};
   if (!result.was_needed) return result;
   for (const std::string& problem : repair->problems()) SafePrintf("damaged: %s\n", problem);
-  std::puts(options.salvage
-                ? "\nWhat neither the mirror nor the log has is given up, and named. The damaged "
-                  "files are kept."
-                : "\nThe mirror, if there is one, and the readable part of the log replace what is "
-                  "damaged. The damaged files are kept.");
+  SafePrintf("\n%s\n%s The damaged files are kept.\n", repair->DescribeMirror(),
+             options.salvage
+                 ? "What no copy has is given up, and named."
+                 : "Changes that neither a mirror nor the readable files have are lost.");
   std::fflush(stdout);
   if (options.dry_run) return result;
   if (!options.yes) OPENEFS_RETURN_IF_ERROR(ConfirmByTyping("recover"));

@@ -6,6 +6,8 @@
 #include <system_error>
 #include <tuple>
 
+#include "metadata/mirror/mirror_copy.h"
+
 namespace openefs::cli {
 namespace {
 
@@ -27,10 +29,9 @@ std::string ChooseMirrorDirectory(const std::vector<HostRole>& roles, const std:
   const auto rank = [&](const RoleConfig& disk) {
     std::error_code unknown;
     const std::string mirror = MirrorDirectoryOn(disk);
-    return std::tuple(
-        std::filesystem::exists(disk.data_dir + "/STORE", unknown), mirror != avoided,
-        std::filesystem::exists(mirror, unknown) && !std::filesystem::is_empty(mirror, unknown),
-        DeviceOfPath(disk.data_dir) != metadata_disk);
+    return std::tuple(std::filesystem::exists(disk.data_dir + "/STORE", unknown), mirror != avoided,
+                      metadata::IndexOfNewestCopy(mirror),
+                      DeviceOfPath(disk.data_dir) != metadata_disk);
   };
   const RoleConfig* best = nullptr;
   for (const HostRole& role : roles) {

@@ -13,9 +13,11 @@
 #include "control/lifecycle/jobs.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/headroom.h"
+#include "control/placement/placement_view.h"
 #include "control/records/test_scale.h"
 #include "control/records/typed_records.h"
 #include "control/scheduler/queued_job.h"
+#include "datastore/codes/code_table.h"
 #include "metadata/contract/features.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
@@ -40,8 +42,11 @@ constexpr int64_t kPackWorkersMs = 60'000;
 
 // Inline bytes have a copy on every replica, so they stay there while a member is marked down. A
 // member that only lags behind the write quorum gets its fragment from repair, as after any write.
+// Before there are three zones, a short group is as safe as the metadata's only voter.
 bool HasAllFragments(const pb::ClusterMap& map, const pb::PlacementGroup* group) {
-  return group != nullptr && PlacesUp(map, *group) >= group->node_ids_size();
+  const datastore::CodeSpec* code = group == nullptr ? nullptr : datastore::FindCode(group->code());
+  if (code == nullptr || PlacesUp(map, *group) < group->node_ids_size()) return false;
+  return group->node_ids_size() >= code->n() || !HasThreeZones(map, Pool());
 }
 
 bool TakesPacks(const pb::ClusterMap& map, const Pool& pool) {

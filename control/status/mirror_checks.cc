@@ -5,7 +5,7 @@
 #include "common/text.h"
 #include "control/status/health_checks.h"
 #include "control/status/phrases.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {
@@ -36,13 +36,6 @@ void HealthChecks::CheckStores(const std::string& who, const std::string& where,
               : Remedy{"systemctl stop openefs-metadata && openefs cluster recover --salvage",
                        where + "; reading the damaged rows would stop the node"});
   }
-  if (!mirror.replaced().empty()) {
-    std::string remove = "rm -r";
-    for (const std::string& path : mirror.replaced())
-      absl::StrAppend(&remove, " ", AsShellWord(ToValidUtf8(path)));
-    Degrade(who + " has replaced a damaged store, so its disk may be failing.",
-            {remove, where + ", after checking `dmesg`; only the damaged store is removed"});
-  }
   const std::string what =
       absl::StrCat("The mirror of the metadata in ", ToValidUtf8(mirror.directory()));
   if (mirror.state() == MirrorReport::FAILING) {
@@ -56,12 +49,20 @@ void HealthChecks::CheckStores(const std::string& who, const std::string& where,
         {"dmesg",
          absl::StrCat(where, "; if that disk is slow: ", kMirrorCommand, " --disk OTHER")});
   }
+  if (!mirror.replaced().empty()) {
+    std::string remove = "rm -r";
+    for (const std::string& path : mirror.replaced())
+      absl::StrAppend(&remove, " ", AsShellWord(ToValidUtf8(path)));
+    Degrade(who + " has replaced a store that was damaged or out of date.",
+            {remove,
+             where + ", after looking for disk errors in `dmesg`; it removes only the old store"});
+  }
 }
 
 void HealthChecks::AdviseOnMirror() {
   for (const auto& [id, node] : seen_.metadata_nodes) {
     if (!IsSoleVoter(node) || map_.placement_groups().empty() ||
-        node.max_rules() < metadata::kRulesStaleOrphans)
+        node.max_rules() < metadata::kKnownRules)
       continue;
     const MirrorReport& mirror = node.mirror();
     const bool has_other_disk = std::ranges::any_of(seen_.data_nodes, [&](const auto& each) {

@@ -1,5 +1,8 @@
 #include "metadata/mirror/mirror_copy.h"
 
+#include <sys/stat.h>
+
+#include <algorithm>
 #include <filesystem>
 #include <sstream>
 #include <system_error>
@@ -55,6 +58,34 @@ absl::StatusOr<LogPositions> StoresOfCopy(const std::string& copy) {
 }  // namespace
 
 bool IsCompleteCopy(const std::string& copy) { return FileExists(CompleteMarkOf(copy)); }
+
+uint64_t IndexOfNewestCopy(const std::string& mirror_directory) {
+  uint64_t index = 0;
+  for (const auto& [number, copy] : CopiesByNumber(mirror_directory))
+    index = std::max(index, StoresOfCopy(copy).value_or(LogPositions())[kSystemGroup].index);
+  return index;
+}
+
+// COMPLETE has no checksum, so it only saves reading the store.
+bool HasStoreBeyond(const std::string& copy, GroupId group, uint64_t index,
+                    const NodeKeyPtr& node_key) {
+  return StoresOfCopy(copy).value_or(LogPositions())[group].index > index &&
+         VerifyGroupStore(GroupDirectory(copy, group), node_key).value_or(0) > index;
+}
+
+int64_t LastWriteMs(const std::string& copy) {
+  int64_t seconds = 0;
+  std::error_code error;
+  std::filesystem::recursive_directory_iterator files(copy, error);
+  for (; !error && files != end(files); files.increment(error)) {
+    struct stat file {};
+    const bool is_written =
+        files->path().extension() == ".log" || files->path() == CompleteMarkOf(copy);
+    if (is_written && ::stat(files->path().c_str(), &file) == 0)
+      seconds = std::max<int64_t>(seconds, file.st_mtime);
+  }
+  return seconds * 1'000;
+}
 
 // Either file STORE will do, since one may be damaged.
 absl::StatusOr<std::string> FindMirrorCopy(const NodeFiles& node) {

@@ -25,6 +25,11 @@ using LogPositions = std::map<GroupId, LogPosition>;
 // The newest complete copy that belongs to this node. NOT_FOUND: there is none.
 absl::StatusOr<std::string> FindMirrorCopy(const NodeFiles& node);
 bool IsCompleteCopy(const std::string& copy);
+// Of two mirrors of one node, the one that was abandoned has the lower number. 0: it has no copy.
+uint64_t IndexOfNewestCopy(const std::string& mirror_directory);
+// Whether the copy's store of the group is intact and has applied more than `index`.
+bool HasStoreBeyond(const std::string& copy, GroupId group, uint64_t index,
+                    const NodeKeyPtr& node_key);
 
 // Creates a copy with only the node's identity, and returns its directory. The mirror's directory
 // is created only inside a data node's, so never on the disk below a missing mount.
@@ -39,6 +44,9 @@ absl::Status CheckIdentityFiles(const NodeFiles& node, const std::string& copy);
 absl::Status VerifyMirrorStores(const std::string& copy, const NodeKeyPtr& node_key);
 // How far its log continues each store without a gap. Reads all of the log.
 absl::StatusOr<LogPositions> FindEndsOfCopy(const std::string& copy, const NodeKeyPtr& node_key);
+
+// When a file of it was last written, in Unix time.
+int64_t LastWriteMs(const std::string& copy);
 
 // Files that go meanwhile count as empty.
 uint64_t BytesBelow(const std::string& directory);

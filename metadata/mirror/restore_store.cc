@@ -1,5 +1,10 @@
 #include "metadata/mirror/restore_store.h"
 
+#include <chrono>
+#include <future>
+#include <thread>
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
 #include "common/files.h"
@@ -7,19 +12,37 @@
 #include "common/return_if_error.h"
 #include "metadata/mirror/mirror_copy.h"
 #include "metadata/mirror/replay.h"
+#include "replication/log/log_archive.h"
 #include "replication/log/log_store.h"
 #include "replication/node/snapshot/snapshot_files.h"
 
 namespace openefs::metadata {
 namespace {
 
+struct MirrorTail {
+  std::string copy;  // empty: there is none
+  LogPositions last_entries;
+};
+
+// If a node lacks any of the mirror's entries, it lacks the one that was written last.
+MirrorTail ReadMirrorTail(const NodeFiles& node, const NodeKeyPtr& node_key) {
+  constexpr size_t kTailSegments = 2;  // the last may be empty
+  MirrorTail tail{FindMirrorCopy(node).value_or(""), {}};
+  if (tail.copy.empty() ||
+      IncarnationIn(tail.copy, node.node_id) != IncarnationIn(node.directory, node.node_id))
+    return {};
+  const auto note = [&tail](GroupId group, const replication::raft::Entry& entry) {
+    tail.last_entries[group].index = entry.index;
+    return absl::OkStatus();
+  };
+  replication::ScanLog(LogDirectoryIn(tail.copy), node_key.get(), note, kTailSegments)
+      .IgnoreError();
+  return tail;
+}
+
 absl::Status CheckLogContinues(const NodeFiles& node, const StoreKeys& keys, GroupId group,
                                uint64_t index) {
-  OPENEFS_ASSIGN_OR_RETURN(const auto store,
-                           replication::LogStore::Open({.directory = LogDirectoryIn(node.directory),
-                                                        .node_id = node.node_id,
-                                                        .cluster_id = node.cluster_id,
-                                                        .node_key = keys.node}));
+  OPENEFS_ASSIGN_OR_RETURN(const auto store, OpenOwnLog(node, keys.node));
   OPENEFS_ASSIGN_OR_RETURN(const auto log, store->Load(group, UINT64_MAX));
   if (index + 1 >= log.contents.first_index && index <= log.contents.last_index)
     return absl::OkStatus();
@@ -29,6 +52,38 @@ absl::Status CheckLogContinues(const NodeFiles& node, const StoreKeys& keys, Gro
 }
 
 }  // namespace
+
+absl::StatusOr<std::unique_ptr<replication::LogStore>> OpenOwnLog(const NodeFiles& node,
+                                                                  const NodeKeyPtr& node_key) {
+  return replication::LogStore::Open({.directory = LogDirectoryIn(node.directory),
+                                      .node_id = node.node_id,
+                                      .cluster_id = node.cluster_id,
+                                      .node_key = node_key});
+}
+
+absl::Status CheckNotBehindMirror(const NodeFiles& node, const StoreKeys& keys) {
+  constexpr std::chrono::seconds kTailTimeout(20);
+  if (node.mirror_directory.empty()) return absl::OkStatus();
+  std::packaged_task<MirrorTail()> read(
+      [node, key = keys.node] { return ReadMirrorTail(node, key); });
+  std::future<MirrorTail> result = read.get_future();
+  std::thread(std::move(read)).detach();
+  if (result.wait_for(kTailTimeout) != std::future_status::ready) return absl::OkStatus();
+  MirrorTail tail = result.get();
+  if (tail.copy.empty()) return absl::OkStatus();
+  const auto store = OpenOwnLog(node, keys.node);
+  if (!store.ok()) return absl::OkStatus();  // the start reports it
+  for (const GroupId group :
+       GroupsIn(node.directory, node.node_id).value_or(std::vector<GroupId>())) {
+    const auto log = (*store)->Load(group, UINT64_MAX);
+    const uint64_t last = log.ok() ? log->contents.last_index : 0;
+    if (last == 0) continue;  // it is being rebuilt from a peer
+    if (tail.last_entries[group].index > last || HasStoreBeyond(tail.copy, group, last, keys.node))
+      return absl::DataLossError(
+          absl::StrCat(node.directory, " is older than its mirror in ", tail.copy));
+  }
+  return absl::OkStatus();
+}
 
 absl::StatusOr<std::string> ClearBuildingSite(const NodeFiles& node, GroupId group) {
   std::string path = absl::StrCat(node.directory, "/building-", group);

@@ -1,13 +1,18 @@
 // Replaces a damaged store of a node by the one in its mirror. The damaged one is set aside.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "absl/status/status.h"
 #include "metadata/kv/rocks_kv.h"
 #include "metadata/mirror/node_files.h"
+#include "replication/log/log_store.h"
 
 namespace openefs::metadata {
+
+absl::StatusOr<std::unique_ptr<replication::LogStore>> OpenOwnLog(const NodeFiles& node,
+                                                                  const NodeKeyPtr& node_key);
 
 // Builds the group's store from `copy` under a temporary name, and returns that path.
 absl::StatusOr<std::string> BuildStoreFromMirror(const NodeFiles& node, const std::string& copy,
@@ -15,6 +20,10 @@ absl::StatusOr<std::string> BuildStoreFromMirror(const NodeFiles& node, const st
 // Where a store is built before it takes the place of the group's. What is there is removed.
 absl::StatusOr<std::string> ClearBuildingSite(const NodeFiles& node, GroupId group);
 absl::Status ReplaceStore(const NodeFiles& node, GroupId group, const std::string& built);
+
+// For a node that starts. DATA_LOSS: the mirror has entries that the node's log lacks, as after an
+// older disk has returned. A mirror that cannot be read in time is no reason to stop.
+absl::Status CheckNotBehindMirror(const NodeFiles& node, const StoreKeys& keys);
 
 // For a node that starts. It changes the store only if the node's log continues the mirror's, so
 // nothing is lost. NOT_FOUND: there is no mirror.

@@ -252,9 +252,9 @@ class Service final : public MetadataService {
 
   absl::Status OpenStores() {
     if (!FileExists(options_.directory + "/STORE") && FindMirrorCopy(files_).ok()) {
-      return absl::DataLossError(absl::StrCat(options_.directory,
-                                              " is lost or not mounted, and its mirror is in ",
-                                              options_.mirror_directory));
+      return absl::DataLossError(absl::StrCat(
+          options_.directory, " is empty: mount its disk if you can. Its mirror is in ",
+          options_.mirror_directory));
     }
     absl::StatusOr<std::unique_ptr<StoreDirectory>> directory =
         StoreDirectory::Open(options_.directory, files_.Owner("metadata"));
@@ -266,6 +266,7 @@ class Service final : public MetadataService {
     absl::StatusOr<NodeKeyPtr> node_key = root_keys_->OpenNodeKey(is_new);
     if (!node_key.ok()) return node_key.status();
     keys_ = {*std::move(node_key), options_.root_key};
+    if (absl::Status current = CheckNotBehindMirror(files_, keys_); !current.ok()) return current;
     workers_ = std::make_unique<WorkerPool>(options_.read_threads, kMaxJobsQueued);
     SetRocksCacheBytes(options_.cache_bytes / 2);
     replication::ReplicaNodeOptions node_options;

@@ -27,12 +27,8 @@ namespace {
 
 constexpr char kRootKeyProofFile[] = "root-key-proof";
 
-absl::StatusOr<std::unique_ptr<replication::LogStore>> OpenOwnLog(const NodeFiles& files,
-                                                                  const NodeKeyPtr& node_key) {
-  return replication::LogStore::Open({.directory = LogDirectoryIn(files.directory),
-                                      .node_id = files.node_id,
-                                      .cluster_id = files.cluster_id,
-                                      .node_key = node_key});
+std::string UtcText(int64_t unix_ms) {
+  return absl::FormatTime("%F %T UTC", absl::FromUnixMillis(unix_ms), absl::UTCTimeZone());
 }
 
 // The node's keys are known to be right, so a file that they do not open is damaged.
@@ -48,14 +44,15 @@ absl::StatusOr<NodeRepair> NodeRepair::Examine(NodeFiles files, bool salvage) {
   NodeRepair repair(std::move(files), salvage);
   const NodeFiles& node = repair.files_;
   auto lock = StoreDirectory::OpenForReading(node.directory, node.Owner("metadata"));
-  if (absl::IsAlreadyExists(lock.status())) return lock.status();
+  absl::Status locked = lock.status();
+  if (absl::IsAlreadyExists(locked)) return locked;
   if (lock.ok()) repair.lock_ = *std::move(lock);
   repair.copy_ = FindMirrorCopy(node).value_or("");
   if (!repair.copy_.empty()) repair.ExamineIdentity();
   const bool is_own = repair.bad_files_.empty();
   const std::string& identity = is_own ? node.directory : repair.copy_;
   if (is_own) {
-    OPENEFS_RETURN_IF_ERROR(lock.status());
+    OPENEFS_RETURN_IF_ERROR(locked);
     OPENEFS_RETURN_IF_ERROR(CheckRootKey(node.directory, node.root_key.get()));
     // Recovery explains a directory that never had a log.
     if (!replication::Identity::Exists(LogDirectoryIn(node.directory))) return repair;
@@ -104,7 +101,9 @@ void NodeRepair::ExamineIdentity() {
 absl::Status NodeRepair::ExamineStores() {
   for (const GroupId group : groups_) {
     const auto index = VerifyGroupStore(GroupDirectory(files_.directory, group), keys_.node);
-    if (index.ok()) {
+    if (index.ok() && !copy_.empty() && HasStoreBeyond(copy_, group, *index, keys_.node)) {
+      problems_.push_back(absl::StrCat("group ", group, " is older than its mirror"));
+    } else if (index.ok()) {
       applied_[group] = *index;
     } else {
       problems_.push_back(absl::StrCat("group ", group, ": ", index.status().message()));
@@ -134,6 +133,29 @@ absl::Status NodeRepair::CheckLog() const {
                      log.contents.last_index, ", but needs ", applied + 1, " to ", known));
   }
   return absl::OkStatus();
+}
+
+std::string NodeRepair::DescribeMirror() const {
+  if (copy_.empty()) return "This node has no mirror.";
+  return absl::StrCat("The mirror was last written at ", UtcText(LastWriteMs(copy_)), ".");
+}
+
+// Whether only the node's own store has the entries between the mirror and the log.
+bool NodeRepair::HasGapAfterMirror(GroupId group) const {
+  const uint64_t next = FindEndsOfCopy(copy_, keys_.node).value_or(LogPositions())[group].index + 1;
+  if (const auto store = OpenOwnLog(files_, keys_.node); store.ok()) {
+    const auto log = (*store)->Load(group, UINT64_MAX);
+    if (log.ok()) return log->contents.first_index > next;
+  }
+  bool has_next = false;
+  bool has_later = false;
+  const auto note = [&](GroupId of, const replication::raft::Entry& entry) {
+    has_next |= of == group && entry.index == next;
+    has_later |= of == group && entry.index > next;
+    return absl::OkStatus();
+  };
+  replication::ScanLog(LogDirectoryIn(files_.directory), keys_.node.get(), note).IgnoreError();
+  return has_later && !has_next;
 }
 
 // ---- mending it
@@ -202,14 +224,25 @@ absl::Status NodeRepair::Salvage(GroupId group, Outcome* outcome) {
   return ReplaceStore(files_, group, built);
 }
 
-// With `salvage_`, the mirror is still the better source if the log continues it.
+absl::Status NodeRepair::RestoreFromMirror(GroupId group) {
+  OPENEFS_ASSIGN_OR_RETURN(const std::string built,
+                           BuildStoreFromMirror(files_, copy_, group, keys_));
+  return ReplaceStore(files_, group, built);
+}
+
+// A mirror that lacks entries is the last resort: the damaged store may have all of them.
 absl::Status NodeRepair::ReplaceDamagedStore(GroupId group, Outcome* outcome) {
   const bool is_there = FindRocksStore(GroupDirectory(files_.directory, group)).ok();
   absl::Status restored = HealStore(files_, group, keys_);
-  if (!restored.ok() && salvage_ && is_there) return Salvage(group, outcome);
-  if (!restored.ok() && !copy_.empty()) {
-    const absl::StatusOr<std::string> built = BuildStoreFromMirror(files_, copy_, group, keys_);
-    restored = built.ok() ? ReplaceStore(files_, group, *built) : built.status();
+  const bool takes_mirror =
+      !restored.ok() && !copy_.empty() && !(is_there && HasGapAfterMirror(group));
+  if (takes_mirror) restored = RestoreFromMirror(group);
+  if (!restored.ok() && salvage_ && is_there) {
+    absl::Status salvaged = Salvage(group, outcome);
+    if (!absl::IsDataLoss(salvaged) || takes_mirror || copy_.empty()) return salvaged;
+    outcome->lines.push_back(
+        absl::StrCat("group ", group, " cannot be salvaged, and goes back to its mirror"));
+    restored = RestoreFromMirror(group);
   }
   if (restored.ok()) {
     outcome->lines.push_back(absl::StrCat("group ", group, " is restored from the mirror"));
@@ -228,9 +261,8 @@ absl::Status NodeRepair::RebuildLog(Outcome* outcome) {
     OPENEFS_ASSIGN_OR_RETURN(
         const Replayed replayed,
         ReplayLogs(GroupDirectory(files_.directory, group), group, keys_, copy_, files_.directory));
-    std::string line = absl::StrCat(
-        "group ", group, " has its changes up to ",
-        absl::FormatTime("%F %T UTC", absl::FromUnixMillis(replayed.time_ms), absl::UTCTimeZone()));
+    std::string line =
+        absl::StrCat("group ", group, " has its changes up to ", UtcText(replayed.time_ms));
     if (const uint64_t lost = replayed.last_seen_index - replayed.applied_index; lost > 0)
       absl::StrAppend(&line, "; ", lost, " later log entries are lost");
     outcome->lines.push_back(std::move(line));

@@ -19,12 +19,13 @@ namespace openefs::metadata {
 class NodeRepair {
  public:
   // Reads everything and changes nothing. ALREADY_EXISTS: the node is running. `salvage` allows
-  // giving up the unreadable rows of a store, instead of taking a mirror that lacks entries.
+  // giving up the unreadable rows of a store, or else taking a mirror that lacks entries.
   static absl::StatusOr<NodeRepair> Examine(NodeFiles files, bool salvage);
 
   // For people. Empty: nothing is wrong that Run could mend.
   const std::vector<std::string>& problems() const { return problems_; }
   bool has_peers() const { return has_peers_; }
+  std::string DescribeMirror() const;  // a sentence
 
   struct Outcome {
     std::vector<std::string> lines;  // what was done and what is lost, for people
@@ -39,8 +40,10 @@ class NodeRepair {
   void ExamineIdentity();
   absl::Status ExamineStores();
   absl::Status ExamineLog();
+  bool HasGapAfterMirror(GroupId group) const;
 
   absl::Status RestoreIdentity();
+  absl::Status RestoreFromMirror(GroupId group);
   absl::Status ReplaceDamagedStore(GroupId group, Outcome* outcome);
   absl::Status Salvage(GroupId group, Outcome* outcome);
   absl::Status RebuildLog(Outcome* outcome);

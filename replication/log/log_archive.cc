@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
 #include "common/assign_or_return.h"
 #include "common/file_system.h"
 #include "common/random.h"
@@ -115,12 +116,14 @@ absl::Status LogArchive::Append(const EntriesByGroup& entries) {
   return absl::OkStatus();
 }
 
-absl::Status ScanLog(const std::string& directory, const SealingKey* node_key, EntryVisitor visit) {
+absl::Status ScanLog(const std::string& directory, const SealingKey* node_key, EntryVisitor visit,
+                     size_t newest_segments) {
   std::error_code unknown;
   if (!std::filesystem::exists(directory, unknown) && !unknown) return absl::OkStatus();
   OPENEFS_ASSIGN_OR_RETURN(const std::vector<uint64_t> numbers,
                            SegmentsIn(PosixFileSystem(), directory));
-  for (const uint64_t number : numbers) {
+  for (const uint64_t number :
+       absl::MakeConstSpan(numbers).last(std::min(numbers.size(), newest_segments))) {
     OPENEFS_ASSIGN_OR_RETURN(
         const std::string bytes,
         ReadWhatIsLeft(absl::StrCat(directory, "/", Segment::FileName(number))));

@@ -44,6 +44,7 @@ class LogArchive {
 // again, with another entry if a leader has overwritten it. Damage costs the rest of its frame, or
 // its segment if it is in the header. Changes nothing. The first error of `visit` ends it.
 absl::Status ScanLog(const std::string& directory, const SealingKey* node_key,
-                     absl::FunctionRef<absl::Status(GroupId, raft::Entry)> visit);
+                     absl::FunctionRef<absl::Status(GroupId, raft::Entry)> visit,
+                     size_t newest_segments = SIZE_MAX);
 
 }  // namespace openefs::replication

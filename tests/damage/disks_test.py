@@ -2,7 +2,7 @@
 """Each disk of a single host is lost, and each is filled. After the commands that the program prints, every file reads
 right or is named as lost, and writes work.
 
-usage: disks_test.py OPENEFS_BINARY [Lost | Full]
+usage: disks_test.py OPENEFS_BINARY [Lost | Outdated | Full]
 """
 
 import itertools
@@ -54,6 +54,22 @@ class Disks(single_host.Case):
             return next((each for each in status["findings"] if text in each["text"]), None)
         return with_text(self.await_status(text, with_text))
 
+    def reinstall(self, loses_metadata):
+        host = self.host
+        host.stop(signal.SIGKILL)
+        host.roles.clear()
+        key = pathlib.Path(host.path("etc/root-key"))
+        os.rename(key, host.path("root-key"))
+        shutil.rmtree(key.parent)
+        key.parent.mkdir()
+        os.rename(host.path("root-key"), key)
+        self.assertIn("--keep-root-key", "\n".join(host.set_up("init", *host.init_options())[2]))
+        if loses_metadata:
+            host.empty("data")
+            host.follow("\n".join(host.set_up("init", *host.init_options(), "--keep-root-key")[2]))
+        host.init("--keep-root-key")
+        self.assert_writes_work()
+
 
 class Lost(Disks):
     def test_each_disk_in_turn(self):
@@ -101,19 +117,7 @@ class Lost(Disks):
         for loses_metadata in False, True:
             with self.reporting(host, loses_metadata):
                 self.await_healthy()
-                host.stop(signal.SIGKILL)
-                host.roles.clear()
-                key = pathlib.Path(host.path("etc/root-key"))
-                os.rename(key, host.path("root-key"))
-                shutil.rmtree(key.parent)
-                key.parent.mkdir()
-                os.rename(host.path("root-key"), key)
-                self.assertIn("--keep-root-key", "\n".join(host.set_up("init", *host.init_options())[2]))
-                if loses_metadata:
-                    host.empty("data")
-                    host.follow("\n".join(host.set_up("init", *host.init_options(), "--keep-root-key")[2]))
-                host.init("--keep-root-key")
-                self.assert_writes_work()
+                self.reinstall(loses_metadata)
 
     def test_status_names_the_command_that_gives_an_older_host_a_mirror(self):
         host = self.set_up_host(data=1024, disk1=1024)
@@ -128,6 +132,68 @@ class Lost(Disks):
             host.empty("data")
             host.systemctl("start", "openefs.target")
             self.assert_writes_work()
+
+
+class Outdated(Disks):
+    """An older copy never wins over a newer one."""
+
+    def keep(self, *names):
+        """Returns a function that puts the directory back as it is now."""
+        path = self.host.path(*names)
+        subprocess.run(["cp", "-a", path, self.host.path("kept")], check=True)
+
+        def put_back():
+            shutil.rmtree(path, ignore_errors=True)
+            shutil.move(self.host.path("kept"), path)
+        return put_back
+
+    def test_the_old_metadata_disk_returns_after_a_recovery(self):
+        host = self.set_up_host(data=1024, disk1=1024)
+        with self.reporting(host, "data"):
+            self.await_healthy()
+            host.stop()
+            put_back = self.keep("data", "metadata")
+            host.empty("data")
+            host.systemctl("start", "openefs.target")
+            self.assert_writes_work()
+            self.await_healthy()
+            host.stop()
+            put_back()
+            host.systemctl("start", "openefs.target")
+            self.assert_all_read()
+            self.assert_writes_work()
+
+    def test_a_mirror_that_had_stopped_does_not_replace_a_damaged_store(self):
+        host = self.set_up_host(data=1024, disk1=1024)
+        with self.reporting(host, "disk1"):
+            self.await_healthy()
+            host.stop()
+            put_back = self.keep("disk1", "openefs", "metadata-mirror")
+            host.systemctl("start", "openefs.target")
+            self.assert_writes_work()
+            host.stop()
+            for segment in pathlib.Path(host.path("data/metadata/log")).glob("*.log"):
+                segment.unlink()
+            host.paste("openefs cluster recover")  # the log begins anew, as it does when it is compacted
+            self.assert_writes_work()
+            host.stop()
+            put_back()
+            values = max(pathlib.Path(host.path("data/metadata/group-1")).rglob("*.blob"), key=os.path.getsize)
+            single_host.flip(values, values.stat().st_size // 2, 0)
+            host.systemctl("start", "openefs.target")
+            lost = host.unreadable(self.address, self.files)
+            self.assertEqual(({(self.fs, name) for name in lost}, len(lost)), (host.named, 1))
+
+    def test_an_abandoned_mirror_is_not_adopted(self):
+        host = self.set_up_host(data=1024, disk1=1024, disk2=1024)
+        with self.reporting(host, "disk1"):
+            self.await_healthy()
+            put_back = self.keep("disk1", "openefs", "metadata-mirror")
+            host.paste("openefs cluster mirror --disk " + host.path("disk2"))
+            self.assert_writes_work()
+            self.await_healthy()
+            put_back()
+            self.reinstall(loses_metadata=True)
 
 
 class Full(Disks):

@@ -44,14 +44,6 @@ def files_by_kind(host):
     return kinds
 
 
-def flip(path, offset, bit):
-    with path.open("r+b") as file:
-        file.seek(offset)
-        byte, = file.read(1)
-        file.seek(offset)
-        file.write(bytes([byte ^ 1 << bit]))
-
-
 class FlippedBits(single_host.Case):
     """The host has one data disk, so no fragment has a second copy."""
 
@@ -98,7 +90,7 @@ class FlippedBits(single_host.Case):
         offset = int((part + self.random.random()) / parts * sum(sizes))
         for path, size in zip(paths, sizes):
             if offset < size:
-                flip(path, offset, bit := self.random.randrange(8))
+                single_host.flip(path, offset, bit := self.random.randrange(8))
                 return f"{path.relative_to(self.host.directory)} at {offset}, bit {bit}"
             offset -= size
         raise AssertionError(paths)

@@ -29,6 +29,14 @@ def content(name, size):
     return random.Random(name).randbytes(size)
 
 
+def flip(path, offset, bit):
+    with path.open("r+b") as file:
+        file.seek(offset)
+        byte, = file.read(1)
+        file.seek(offset)
+        file.write(bytes([byte ^ 1 << bit]))
+
+
 class SingleHost(join_test.Host):
     """`disks` has the sizes in MiB. The one called data has the metadata, and without others the files' data too."""
 

@@ -94,8 +94,8 @@ class OneHostTest(package_test.HostsCase):
         said = self.tell(first.run(*init, check=False), first)
         self.assertIn("mount -t nfs4", said)
         self.assertEqual(self.tell(first.run(*init, check=False), first), said)
-        self.assertIn("survives the loss of a data disk, but not of the metadata disk or the host",
-                      self.await_healthy(first, "at risk")["data_reason"])
+        lab.wait_for(lambda: "survives the loss of any one disk, but not of the host" in self.await_healthy(first, "at risk")["data_reason"],
+                     "the mirror is complete")
         return first
 
     def create(self, host, *words):

@@ -216,6 +216,8 @@ TEST_CASE("packing: files stay inline while something is in the way") {
   SECTION("the data disks are nearly full") { map.mutable_data_nodes(0)->set_low_space(true); }
   SECTION("there is no pool") { map.clear_placement_groups(); }
   SECTION("the pool has too few copies") {
+    for (pb::DataNode& node : *map.mutable_data_nodes())
+      node.set_az(absl::StrCat("az-", node.node_id()));
     map.mutable_placement_groups(0)->mutable_node_ids()->RemoveLast();
   }
   REQUIRE(fs.Pack(25 * kHourMs));
@@ -225,6 +227,15 @@ TEST_CASE("packing: files stay inline while something is in the way") {
   fs.has_key = true;
   RequireOk(control::SetPackAfter(fs.world, 86'400));
   REQUIRE(fs.Pack(0));
+  CHECK(InlineFiles(fs) == 0);
+}
+
+TEST_CASE("packing: one host packs into its short groups") {
+  TendedVolume fs;
+  WriteSmallFiles(fs, 10);
+  for (pb::PlacementGroup& group : *fs.cluster->mutable_map()->mutable_placement_groups())
+    group.mutable_node_ids()->RemoveLast();
+  REQUIRE(fs.Pack(25 * kHourMs));
   CHECK(InlineFiles(fs) == 0);
 }
 

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "common/blob_ids.h"
 #include "common/shards.h"
 #include "metadata/client/routing.h"
 
@@ -77,7 +78,15 @@ std::optional<FileTree> ApiWorld::Tree(const std::string& id, const std::string&
     REQUIRE(result.error() == pb::FS_OK);
     for (const auto& entry : result.read_dir().entries())
       tree.emplace(absl::StrCat(path, "/", entry.name()), "");
-    for (const auto& piece : result.read_plan().pieces()) contents += piece.inline_data();
+    for (const auto& piece : result.read_plan().pieces()) {
+      contents += piece.inline_data();
+      if (!piece.has_blob()) continue;
+      const auto& blob = piece.blob();
+      blobs.Read({FromProto(blob.id()), blob.blob_length(), blob.blob_offset(), piece.length()},
+                 [text = &contents](const absl::StatusOr<BufferList>& bytes) {
+                   for (const Buffer& part : bytes.value()) *text += part.view();
+                 });
+    }
   }
   return tree;
 }

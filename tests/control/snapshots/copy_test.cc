@@ -124,8 +124,8 @@ TEST_CASE("deleting a copy at any point frees its source and leaves nothing", "[
 
 TEST_CASE("a paused copy says why, keeps its snapshot, and goes on later", "[copy]") {
   CopyWorld world;
-  for (int i = 0; i < 600; ++i)  // more rows than one batch has
-    REQUIRE(world.Write(world.source, "many", absl::StrCat(i), "x") == pb::FS_OK);
+  for (int i = 0; i < 600; ++i)  // more rows than one batch has, and enough bytes for a pack
+    REQUIRE(world.Write(world.source, "many", absl::StrCat(i), std::string(200, 'x')) == pb::FS_OK);
   world.Ok("CreateSnapshot",
            {{"FileSystemId", world.source}, {"Name", "big"}, {"RetainMinutes", 1}});
   json::object request = world.CopyRequest();
