@@ -212,19 +212,31 @@ void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
   }
 }
 
+// A disk from which small files are leaving is busy, not full: their space returns once the store
+// has been compacted. So is one that an import has filled before packing could begin.
+void Group::NotePacking(const pb::SegmentRequest& request) {
+  constexpr int64_t kPackedSpaceReturnsMs = 60'000;
+  constexpr int64_t kPackingBeginsMs = 30'000;
+  constexpr uint64_t kImportBytes = uint64_t{16} << 20;
+  for (const pb::Operation& operation : request.operations()) {
+    const uint64_t bytes = operation.write_commit().inline_data().size();
+    if (!operation.commit_pack().extents().empty()) {
+      packing_until_ms_ = NowMs() + kPackedSpaceReturnsMs;
+    } else if (bytes > 0 && inline_bytes_.fetch_add(bytes) % kImportBytes + bytes >= kImportBytes) {
+      packing_until_ms_ = std::max(packing_until_ms_.load(), NowMs() + kPackingBeginsMs);
+    }
+  }
+}
+
 void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
   if (request->operations_size() > 0 && request->operations(0).has_acquire_job_lease()) {
     front_ends_.NoteControlNode(NowMs());
   }
-  // A disk from which small files are leaving is busy, not full. Their space returns once the
-  // store has been compacted.
-  constexpr int64_t kPackedSpaceReturnsMs = 60'000;
-  if (request->operations_size() > 0 && !request->operations(0).commit_pack().extents().empty())
-    packing_until_ms_ = NowMs() + kPackedSpaceReturnsMs;
-  if (parts_.node->LacksRoom(parts_.id) && NowMs() < packing_until_ms_ &&
-      IsGrowthOfClient(*request)) {
+  const bool lacks_room = parts_.node->LacksRoom(parts_.id);
+  if (lacks_room && NowMs() < packing_until_ms_ && IsGrowthOfClient(*request)) {
     return done(absl::UnavailableError("small files are being packed to make room"));
   }
+  if (!lacks_room || !IsGrowthOfClient(*request)) NotePacking(*request);
   std::string key;
   if (faults_.Injects(PlantedBug::kDuplicateNotJoined) && request->has_slot() &&
       joined_.InFlight(JoinedRequests::KeyOf(*request))) {
@@ -256,7 +268,7 @@ void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
   };
   if (low_space) request = AskingForSpace(std::move(request));
   const bool pauses_job = low_space && IsGrowthOfJob(*request);
-  if (pauses_job || (parts_.node->LacksRoom(parts_.id) && MayGrow(*request))) {
+  if (pauses_job || (lacks_room && MayGrow(*request))) {
     return ProposeWithoutGrowth(std::move(request), std::move(answer));
   }
   ProposeAndWait(std::move(request), bytes, 0, std::move(answer));

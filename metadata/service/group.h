@@ -165,6 +165,7 @@ class Group {
   bool RepeatsHeldCloses(const pb::SegmentRequest& request) const;
   void LogSteps();
   void Mutate(SharedRequest request, size_t bytes, SegmentCallback done);
+  void NotePacking(const pb::SegmentRequest& request);
   void ProposeWithoutGrowth(SharedRequest request, SegmentCallback done);
   void Read(SharedRequest request, SegmentCallback done);
   void Serve(const pb::SegmentRequest& request, pb::SegmentResponse* response);
@@ -210,8 +211,9 @@ class Group {
   std::atomic<uint64_t> segments_{0};
   std::atomic<size_t> reads_in_flight_{0};
   std::atomic<int64_t> packing_until_ms_{INT64_MIN};
-  std::atomic<bool> odd_{false};      // this replica's state is wrong: it must not lead
-  std::atomic<bool> follows_{false};  // it takes part in the group, so its store may be read
+  std::atomic<uint64_t> inline_bytes_{0};  // that clients have written through this process
+  std::atomic<bool> odd_{false};           // this replica's state is wrong: it must not lead
+  std::atomic<bool> follows_{false};       // it takes part in the group, so its store may be read
   LeaseRenewals renewals_;
   LeaseTable leases_;
   ClientLimitWatch limit_watch_{parts_.id};

@@ -6,6 +6,7 @@ usage: small_files_test.py OPENEFS_BINARY
 OPENEFS_TIMES  how many times. Default: 3
 """
 
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -17,6 +18,7 @@ import time
 import single_host
 from waiting import wait_for
 
+CLIENTS = 8
 METADATA_MIB = 420
 FILE_BYTES = 16 << 10  # the most that goes into the metadata
 FILES = int(float(os.environ.get("OPENEFS_TIMES", "3")) * (METADATA_MIB << 20)) // FILE_BYTES
@@ -46,6 +48,11 @@ class SmallFiles(single_host.Case):
         print(f"{what}: {time.monotonic() - began:.0f} s; stores {sizes[0]:.1f} MiB before, {max(sizes):.1f} at most, "
               f"{self.store_mib():.1f} after", file=sys.stderr, flush=True)
 
+    def in_parallel(self, request, address, files):
+        shares = [dict(list(files.items())[number::CLIENTS]) for number in range(CLIENTS)]
+        with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
+            return set().union(*pool.map(lambda share: request(address, share), shares))
+
     def address_of(self, fs):
         self.host.must("mount-target", "create", fs)
         return json.loads(self.host.must("mount-target", "list", fs, "--json"))[0]["IpAddress"]
@@ -57,20 +64,21 @@ class SmallFiles(single_host.Case):
             os.mkdir(store := host.path("store"))
             host.must("backup", "set-store", store, "--recovery-key", host.path("recovery-key"))
             with self.watching("import"):
-                self.assertEqual(host.write(host.create("web")[1], files), {0})
+                self.assertEqual(self.in_parallel(host.write, host.create("web")[1], files), {0})
             host.must("backup", "create", "web")
             point, = pathlib.Path(store).glob("points/*/*")
+            print(f"packed source: stores {self.store_mib():.1f} MiB", file=sys.stderr, flush=True)
             host.must("fs", "delete", "web", "--mounted")
 
             with self.watching("restore"):
                 host.must("backup", "restore", point.name, "--name", "again")
-            self.assertEqual(host.unreadable(self.address_of("again"), files), set())
+            self.assertEqual(self.in_parallel(host.unreadable, self.address_of("again"), files), set())
 
             with self.watching("replication"):
                 made = json.loads(host.must("replication", "create", "again", "--region", "us-east-1", "--json"))
                 replica = made["Destinations"][0]["FileSystemId"]
                 wait_for(lambda: host.run("replication", "sync", replica)[0] == 0, "the first sync")
-            self.assertEqual(host.unreadable(self.address_of(replica), files), set())
+            self.assertEqual(self.in_parallel(host.unreadable, self.address_of(replica), files), set())
             host.must("fsck", "--data")
 
 

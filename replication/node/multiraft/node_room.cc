@@ -18,6 +18,14 @@ constexpr int64_t kGiveBackMs = 5'000;
 // disk is short of space.
 constexpr uint64_t kForSnapshots = 4;
 
+// Jobs pause before a disk is full, and then nothing would ever push the old segments out.
+bool CrowdsDisk(const LogStore& log, const ReplicaNodeOptions& options) {
+  if (log.TotalBytes() <= options.segment_bytes + options.flush_log_bytes) return false;
+  const uint64_t free = options.log_files->FreeBytes(options.directory).value_or(UINT64_MAX);
+  return free >= options.snapshot_reserve_bytes &&
+         free - options.snapshot_reserve_bytes < log.TotalBytes();
+}
+
 }  // namespace
 
 bool NodeRoom::Lacks(GroupId group) const {
@@ -49,7 +57,7 @@ void NodeRoom::Judge(const Group& group, const Peers& peers) {
 
 void NodeRoom::Tick(const LogStore& log, NodeGroups& groups) {
   LimitLogs(log, groups);
-  if (full_) GiveBackLog(log, groups);
+  if (full_ || CrowdsDisk(log, options_)) GiveBackLog(log, groups);
   if (log.TotalBytes() < 2 * std::max(options_.segment_bytes, options_.flush_log_bytes)) return;
   for (const GroupId id : log.PinningGroups()) {
     if (Group* group = groups.Touch(id)) group->FlushIfItHelps();
