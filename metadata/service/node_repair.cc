@@ -16,6 +16,7 @@
 #include "metadata/mirror/restore_store.h"
 #include "metadata/salvage/salvage.h"
 #include "metadata/schema/keys.h"
+#include "proto/cluster.pb.h"
 #include "replication/log/log_archive.h"
 #include "replication/log/log_store.h"
 #include "replication/log/set_aside.h"
