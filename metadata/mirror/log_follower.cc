@@ -20,7 +20,7 @@ absl::Status LogFollower::CheckHistory(const replication::GroupStatus& group,
                                        const LogPosition& end) const {
   bool is_lost = group.last_index < end.index;
   if (!is_lost && end.term != 0) {
-    const auto own = node_.ReadLog(group.group, end.index, 1, 0);
+    const auto own = node_.LogEntries(group.group, end.index, 1, 0);
     is_lost = own.ok() && !own->empty() && own->front().term != end.term;
   }
   if (!is_lost) return absl::OkStatus();
@@ -39,8 +39,8 @@ absl::StatusOr<bool> LogFollower::Advance(const std::vector<GroupId>& groups) {
     end.term = 0;
     if (group.applied_index <= end.index) continue;
     const uint64_t lacking = group.applied_index - end.index;
-    auto read = node_.ReadLog(id, end.index + 1, lacking,
-                              kFollowedBytesPerWrite - std::min(bytes, kFollowedBytesPerWrite));
+    auto read = node_.LogEntries(id, end.index + 1, lacking,
+                                 kFollowedBytesPerWrite - std::min(bytes, kFollowedBytesPerWrite));
     if (!read.ok()) return absl::OutOfRangeError(read.status().message());
     has_all &= read->size() == lacking;
     for (const replication::raft::Entry& entry : *read) bytes += entry.bytes();

@@ -60,8 +60,9 @@ class RaftNode final : public ReplicaNode, private EventLoop {
   void SendDigests(GroupId group, const std::vector<StateDigest>& digests) override;
   void Fail(GroupId group, absl::Status why) override;
   void Rebuild(GroupId group, absl::Status why) override;
-  absl::StatusOr<std::vector<raft::Entry>> ReadLog(GroupId group, uint64_t from, size_t max_entries,
-                                                   size_t max_bytes) const override {
+  absl::StatusOr<std::vector<raft::Entry>> LogEntries(GroupId group, uint64_t from,
+                                                      size_t max_entries,
+                                                      size_t max_bytes) const override {
     return store_->Read(group, from, max_entries, max_bytes);
   }
   GroupStatus Status(GroupId group) const override;

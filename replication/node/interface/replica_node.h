@@ -208,9 +208,9 @@ class ReplicaNode {
   virtual void HandOver(int64_t timeout_ms) = 0;
 
   // As LogStore::Read. The entries need not be committed. Any thread, while the node runs.
-  virtual absl::StatusOr<std::vector<raft::Entry>> ReadLog(GroupId, uint64_t /*from*/,
-                                                           size_t /*max_entries*/,
-                                                           size_t /*max_bytes*/) const {
+  virtual absl::StatusOr<std::vector<raft::Entry>> LogEntries(GroupId, uint64_t /*from*/,
+                                                              size_t /*max_entries*/,
+                                                              size_t /*max_bytes*/) const {
     return absl::UnimplementedError("this node's log cannot be read");
   }
 
