@@ -37,8 +37,8 @@ usage() {
 ./do dev [OPTION...]   build, then run a cluster of three zones in one process, serving NFS (openefs dev)
 ./do test [OPTION...]  build, then unit tests, simulators, API clients and real Linux clients; options go to ctest
 ./do test-long [PART]  the checks before a release, which take hours: benches, upgrade, defaults, hosts, simulators,
-                       damage, fsck, packing, guests, quotas, partition, s3, ageing, asan, tsan, fuzz, lab, kubernetes,
-                       packages, debian13, rocksdb, arm64
+                       damage, runbooks, fsck, packing, guests, quotas, partition, s3, ageing, asan, tsan, fuzz, lab,
+                       kubernetes, packages, debian13, rocksdb, arm64
 ./do setup [build]     install what building and testing need, or only building (dev and test do it by themselves)
 ./do build [PRESET]    build a preset: release (default), debug, asan, tsan, fuzz, coverage; arm64 cross-builds
 ./do unit [PRESET]     build and run the unit tests of a preset
@@ -147,7 +147,7 @@ thread_sanitizer() {  # [CTEST_ARGUMENT...]
   run_tests tsan tsan -C long -L '^(unit|tsan)$' -R "^($(printf '%s|' "${folders[@]}")tsan):" "$@"
 }
 
-long_parts=(benches upgrade defaults hosts simulators damage fsck packing guests quotas partition s3 ageing asan tsan fuzz lab
+long_parts=(benches upgrade defaults hosts simulators damage runbooks fsck packing guests quotas partition s3 ageing asan tsan fuzz lab
   kubernetes packages debian13 rocksdb arm64)
 
 long_part() {  # PART [CTEST_ARGUMENT...]

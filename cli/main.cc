@@ -12,6 +12,7 @@
 #include "cli/daemon/shutdown.h"
 #include "cli/input/command.h"
 #include "cli/input/examples.h"
+#include "cli/input/suggestion.h"
 #include "common/text.h"
 #include "common/this_build.h"
 #include "control/enrolment/join_token.h"
@@ -232,8 +233,10 @@ int main(int argc, char** argv) {
   app.set_version_flag("--version", std::string(kVersion));
   app.require_subcommand(1);
   app.failure_message([](const CLI::App* failed, const CLI::Error& error) {
+    const std::string suggestion = SuggestCorrection(*failed);
+    const std::string line = suggestion.empty() ? error.what() : suggestion;
     return CLI::FailureMessage::simple(
-        failed, CLI::Error(error.get_name(), openefs::EscapeUnprintable(error.what())));
+        failed, CLI::Error(error.get_name(), openefs::EscapeUnprintable(line)));
   });
   int exit_code = 0;
 
@@ -257,6 +260,7 @@ int main(int argc, char** argv) {
   AddSnapshotCommands(app, &exit_code);
   AddReplicationCommands(app, &exit_code);
   AddQuotaCommands(app, &exit_code);
+  AddNoticesCommands(app, &exit_code);
   AddKubernetesCommands(app, &exit_code);
   AddExamples(app);
 

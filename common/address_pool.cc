@@ -8,6 +8,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 
+#include "common/ip_range.h"
+
 namespace openefs {
 namespace {
 
@@ -57,6 +59,11 @@ std::string AddressPool::At(uint64_t index) const {
 bool AddressPool::Contains(const std::string& address) const {
   const std::optional<uint32_t> parsed = Parse(address);
   return parsed && *parsed >= first_ && *parsed - first_ < size_;
+}
+
+bool AddressPool::IsWithin(const std::string& network) const {
+  const auto range = IpRange::Parse(network);
+  return size_ > 0 && range && range->Contains(At(0)) && range->Contains(At(size_ - 1));
 }
 
 }  // namespace openefs

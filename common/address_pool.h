@@ -15,6 +15,8 @@ class AddressPool {
   // The addresses follow each other in a ring: any index is one.
   std::string At(uint64_t index) const;
   bool Contains(const std::string& address) const;
+  // Whether all its addresses are in this CIDR block. False for an empty pool.
+  bool IsWithin(const std::string& network) const;
 
  private:
   uint32_t first_ = 0;

@@ -1,5 +1,7 @@
 #include "common/paths.h"
 
+#include <sys/stat.h>
+
 #include <filesystem>
 
 namespace openefs {
@@ -17,6 +19,11 @@ std::string Resolved(const std::string& path) {
 
 bool LiesIn(const std::string& path, const std::string& directory) {
   return !path.empty() && !directory.empty() && Resolved(path).starts_with(Resolved(directory));
+}
+
+uint64_t VolumeIdOf(const std::string& path) {
+  struct stat about {};
+  return ::stat(path.c_str(), &about) == 0 ? about.st_dev : 0;
 }
 
 }  // namespace openefs

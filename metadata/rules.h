@@ -254,6 +254,10 @@ inline constexpr uint32_t kRulesLockNotices = 30;
 inline constexpr uint32_t kRulesOldOpenLocks = 30;
 // A change stream's small extents may arrive as packs.
 inline constexpr uint32_t kRulesPackedTransfers = 30;
+// Control nodes send notices, and rewrap their settings when the root key is rotated.
+inline constexpr uint32_t kRulesNotices = 30;
+// A zone's range of mount target addresses can be replaced, or declared as routed.
+inline constexpr uint32_t kRulesChangedSubnets = 30;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesStaleOrphans;

@@ -261,6 +261,7 @@ class FrontEndImpl final : public FrontEnd {
         [this](const pb::FrontEndsResult& answer) {
           names_->SetLiveZones({answer.live_zones().begin(), answer.live_zones().end()});
           if (keeper_ != nullptr) KeepAddresses(answer);
+          services()->free_space().Update(answer, exports()->Settings().df_usable_space());
           if (answer.want_probe()) probe_->Begin();
         });
   }
@@ -275,7 +276,13 @@ class FrontEndImpl final : public FrontEnd {
       own.insert(own.end(), by_zone[zone].begin(), by_zone[zone].end());
       by_zone.erase(zone);
     }
-    keeper_->Take(answer, own, by_zone);
+    // A router may answer ARP requests for the range that it leads here.
+    std::set<std::string> routed_zones;
+    const pb::EfsNetwork network = exports()->Network();
+    for (const pb::EfsNetwork::Subnet& subnet : network.subnets()) {
+      if (subnet.routed()) routed_zones.insert(subnet.zone());
+    }
+    keeper_->Take(answer, own, by_zone, Listeners()->NewAddresses(routed_zones));
   }
 
   void Describe(bool with_clients, pb::FrontEnd* self) const {
@@ -285,6 +292,8 @@ class FrontEndImpl final : public FrontEnd {
     self->set_in_maintenance(metadata::HasFrontEnd(exports()->Maintenance(), *self));
     if (standby_ != nullptr) {
       for (const std::string& zone : standby_->zones()) self->add_standby_zones(zone);
+      for (const std::string& network : standby_->networks()) self->add_networks(network);
+      for (const std::string& taken : keeper_->conflicts()) self->add_conflicting_addresses(taken);
     }
     const Load& load = services()->load();
     self->mutable_load()->set_requests(load.requests);

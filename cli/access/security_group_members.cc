@@ -1,5 +1,6 @@
 // `openefs security-group members`: the clients that a rule admits when its source is this group.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <string>
@@ -8,6 +9,8 @@
 #include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
+#include "cli/output/notice.h"
+#include "control/records/typed_records.h"
 
 namespace openefs::cli {
 namespace {
@@ -17,6 +20,20 @@ struct GroupMembersOptions : EfsOptions {
   std::vector<std::string> members;
   bool clear = false;
 };
+
+// Members look like a list of allowed clients, but they mean nothing without such a rule.
+void WarnIfNoRuleNames(EfsCalls& calls, const std::string& id) {
+  const auto groups = control::ListTyped<pb::EfsSecurityGroup>(
+      calls.records(), efs_keys::SecurityGroups(calls.account()));
+  const auto names_it = [&](const pb::EfsSecurityGroup& group) {
+    return std::ranges::count(group.ingress(), id, &pb::EfsSecurityGroup::Rule::referenced_group) >
+           0;
+  };
+  if (!groups.ok() || std::ranges::any_of(*groups, names_it)) return;
+  PrintNotice(
+      "warning: no rule has this group as its source, so its members neither admit nor refuse "
+      "anybody. To restrict a file system, see --allow in `openefs fs update --help`.");
+}
 
 absl::Status RunGroupMembers(EfsCalls& calls, const GroupMembersOptions& options) {
   const auto id = calls.FindSecurityGroup(options.group);
@@ -29,6 +46,7 @@ absl::Status RunGroupMembers(EfsCalls& calls, const GroupMembersOptions& options
   const auto reply =
       calls.Call(changes ? "PutSecurityGroupMembers" : "DescribeSecurityGroupMembers", request);
   if (!reply.ok()) return reply.status();
+  if (!options.members.empty()) WarnIfNoRuleNames(calls, *id);
   if (options.json) {
     PrintJson(*reply);
     return absl::OkStatus();

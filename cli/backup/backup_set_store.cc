@@ -1,23 +1,20 @@
 // `openefs backup set-store`: chooses where new backups go.
-#include <pwd.h>
-#include <sys/stat.h>
-#include <unistd.h>
 #include <CLI/CLI.hpp>
 #include <memory>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "cli/backup/store_cluster.h"
+#include "cli/backup/store_directory.h"
 #include "cli/backup/store_options.h"
 #include "cli/input/command.h"
 #include "cli/output/notice.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
-#include "common/files.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
 #include "control/backup/store_prober.h"
-#include "control/object_store/descriptor.h"
 #include "control/status/phrases.h"
 
 namespace openefs::cli {
@@ -27,17 +24,6 @@ struct SetStoreOptions {
   ClusterLocation location;
   BackupStoreOptions store;
 };
-
-// A new directory goes to the user of the package's services. A missing parent is an error, because
-// it may be a file system that is not mounted.
-absl::Status MakeStoreDirectory(const std::string& path) {
-  if (::mkdir(path.c_str(), 0700) != 0)
-    return errno == EEXIST ? absl::OkStatus() : control::SystemCallError(path);
-  const passwd* user = ::geteuid() == 0 ? ::getpwnam("openefs") : nullptr;
-  if (user != nullptr && ::chown(path.c_str(), user->pw_uid, user->pw_gid) != 0)
-    return control::SystemCallError(path);
-  return SyncDirectory(path + "/..");
-}
 
 absl::Status RunSetStore(const SetStoreOptions& options) {
   const absl::StatusOr<control::StoreAccess> access = PermanentStoreAccess(options.store);
@@ -49,14 +35,18 @@ absl::Status RunSetStore(const SetStoreOptions& options) {
     return absl::InvalidArgumentError("the recovery key must not be inside the store");
   const absl::StatusOr<StoreCluster> cluster = ConnectForStores(options.location);
   if (!cluster.ok()) return cluster.status();
-  if (is_directory) OPENEFS_RETURN_IF_ERROR(MakeStoreDirectory(url));
+  if (is_directory) OPENEFS_RETURN_IF_ERROR(PrepareStoreDirectory(url, options.location.config));
   metadata::RecordStore records(cluster->connection.client.get());
   control::StoreTrialResult trial;
   const auto try_everywhere = [&](const pb::BackupStore& store) -> absl::Status {
-    OPENEFS_ASSIGN_OR_RETURN(
-        trial, control::TryStoreOnControlNodes(*cluster->connection.client, cluster->root_key.get(),
-                                               store));
-    return absl::OkStatus();
+    const auto tried = control::TryStoreOnControlNodes(*cluster->connection.client,
+                                                       cluster->root_key.get(), store);
+    if (tried.ok()) trial = *tried;
+    if (!is_directory || !absl::IsFailedPrecondition(tried.status())) return tried.status();
+    return absl::FailedPreconditionError(absl::StrCat(
+        tried.status().message(),
+        ". The user openefs must be able to write there. On another host, mount the directory, "
+        "copy the recovery key and repeat this command, which lets its service write"));
   };
   const auto id = control::SetBackupStore(records, cluster->root_key.get(), cluster->id, *access,
                                           key_file, try_everywhere);
@@ -70,6 +60,7 @@ absl::Status RunSetStore(const SetStoreOptions& options) {
     SafePrintf("Every control node must be able to write to this same directory.\n");
   SafePrintf("Keep a copy of %s outside the cluster: disaster recovery is impossible without it.\n",
              key_file);
+  if (is_directory) WarnOfSharedDisk(url, options.location.config);
   return absl::OkStatus();
 }
 

@@ -4,14 +4,14 @@
 #include <string>
 #include <vector>
 
+#include "cli/cluster/zone_range_change.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/host/floating_addresses.h"
 #include "cli/input/command.h"
 #include "cli/input/zone_ranges.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
-#include "control/records/system_client.h"
-#include "control/resources/added_subnets.h"
+#include "common/return_if_error.h"
 
 namespace openefs::cli {
 namespace {
@@ -19,6 +19,8 @@ namespace {
 struct AddSubnetOptions {
   ClusterLocation location;
   std::vector<std::string> subnets;
+  bool replace = false;
+  bool routed = false;
 };
 
 absl::Status AddClusterSubnets(const AddSubnetOptions& options) {
@@ -28,14 +30,12 @@ absl::Status AddClusterSubnets(const AddSubnetOptions& options) {
   for (const SubnetConfig& range : *ranges) subnets.push_back({range.az, range.cidr});
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return cluster.status();
-  const auto state = control::GetClusterState(*cluster->client);
-  if (!state.ok()) return state.status();
-  metadata::RecordStore records(cluster->client.get());
-  if (auto added = control::AddSubnets(records, state->map().cluster_id(), subnets); !added.ok())
-    return added;
+  OPENEFS_RETURN_IF_ERROR(
+      ChangeZoneRanges(*cluster->client, {subnets, options.replace, options.routed}));
   for (const control::ZoneSubnet& subnet : subnets) {
     SafePrintf("%s has the subnet %s\n", subnet.zone, subnet.cidr);
   }
+  WarnOfUnreachableRanges(*cluster->client);
   return ReportZonesWithoutHolder(*cluster->client, subnets);
 }
 
@@ -49,6 +49,11 @@ void AddClusterAddSubnetCommand(CLI::App& cluster, int* exit_code) {
   add->add_option("subnet", options->subnets,
                   "ZONE=RANGE, such as az-a=10.0.1.128/25. Nothing else may use the range")
       ->required();
+  add->add_flag("--replace", options->replace,
+                "Move the zone's mount targets into the new range. Unmount their clients first");
+  add->add_flag("--routed", options->routed,
+                "A router leads clients to the range: neither warn that it is outside the hosts' "
+                "network, nor probe its addresses by ARP");
   add->callback([options, exit_code] {
     const absl::Status status = AddClusterSubnets(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

@@ -12,6 +12,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "cli/cluster/first_mount.h"
+#include "cli/cluster/next_steps.h"
+#include "cli/cluster/zone_range_change.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/role_certificate.h"
 #include "cli/host/addresses.h"
@@ -21,6 +23,7 @@
 #include "cli/host/host_mirror.h"
 #include "cli/host/host_options.h"
 #include "cli/host/host_roles.h"
+#include "cli/host/preflight.h"
 #include "cli/host/root_key_file.h"
 #include "cli/host/start_roles.h"
 #include "cli/host/unused_flags.h"
@@ -41,7 +44,7 @@
 #include "control/membership/metadata_places.h"
 #include "control/provisioning/bootstrap.h"
 #include "control/provisioning/first_file_system.h"
-#include "control/resources/added_subnets.h"
+#include "control/records/cluster_settings.h"
 #include "control/resources/network.h"
 
 namespace openefs::cli {
@@ -186,6 +189,18 @@ absl::Status CheckInitFlagsApply(const InitOptions& options, const std::vector<H
   return status;
 }
 
+absl::Status RunPreflight(const InitOptions& options, const FirstHost& first,
+                          const std::vector<HostRole>& roles) {
+  OPENEFS_RETURN_IF_ERROR(CheckHostIsFit(options.host, roles));
+  WarnOfDoubtfulDisks(options.host, roles);
+  if (const HostRole* const found = FindHostRole(roles, Role::kFrontend)) {
+    HostRole planned = *found;
+    if (!planned.written) Complete(options, first, &planned, /*data_nodes=*/nullptr);
+    WarnOfUnreachableRange(planned.config, first.subnets);
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
   absl::StatusOr<std::vector<HostRole>> roles = ReadHostRoles(options.host.config_dir);
   if (!roles.ok()) return roles.status();
@@ -215,6 +230,7 @@ absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
   if (absl::Status may = CheckNewRoles(*roles); !may.ok()) return may;
   if (options.hosts == 1) OPENEFS_RETURN_IF_ERROR(CheckHasAllRoles(*roles));
   if (absl::Status apply = CheckInitFlagsApply(options, *roles); !apply.ok()) return apply;
+  OPENEFS_RETURN_IF_ERROR(RunPreflight(options, first, *roles));
   OPENEFS_ASSIGN_OR_RETURN(const EarlierHost earlier, RecognizeDisks(options.host, &*roles));
   if (!earlier.cluster_id.empty()) {
     first.cluster_id = earlier.cluster_id;
@@ -255,15 +271,16 @@ absl::Status SetUpNetwork(const InitOptions& options, const RoleConfig& config,
   const absl::StatusOr<std::vector<HostRole>> roles = ReadHostRoles(options.host.config_dir);
   if (!roles.ok()) return roles.status();
   if (const HostRole* api = FindHostRole(*roles, Role::kControl)) {
-    std::erase_if(ranges, [api](const control::ZoneSubnet& range) {
+    std::erase_if(ranges, [&](const control::ZoneSubnet& range) {
+      const control::Subnet* const present = control::SubnetIn(*network, range.zone);
+      if (present != nullptr && present->cidr != range.cidr) return false;
       return std::ranges::any_of(api->config.subnets, [&](const SubnetConfig& configured) {
         return configured.az == range.zone && configured.cidr == range.cidr;
       });
     });
   }
   if (ranges.empty()) return absl::OkStatus();
-  if (auto added = control::AddSubnets(records, config.cluster_id, ranges); !added.ok())
-    return added;
+  OPENEFS_RETURN_IF_ERROR(ChangeZoneRanges(client, {ranges}));
   return config.joins ? ReportZonesWithoutHolder(client, ranges) : absl::OkStatus();
 }
 
@@ -271,6 +288,7 @@ absl::Status SetUpNetwork(const InitOptions& options, const RoleConfig& config,
 absl::Status SetUpCluster(const InitOptions& options, const RoleConfig& config,
                           metadata::MetadataClient& client) {
   OPENEFS_RETURN_IF_ERROR(control::FormatCluster(client, config.cluster_id));
+  OPENEFS_RETURN_IF_ERROR(control::SetDefaultsOfNewCluster(client));
   metadata::RecordStore records(&client);
   const std::string& address = config.metadata_nodes.front().address;
   OPENEFS_RETURN_IF_ERROR(control::TakeMetadataPlace(records, config.az, address, {}).status());
@@ -358,8 +376,10 @@ absl::Status Init(const InitOptions& options) {
   std::fprintf(stderr,
                "Everything is encrypted with %s: save a copy where no disk of the cluster is.\n",
                EscapeUnprintable(metadata.config.root_key_file).c_str());
-  return options.hosts == 1 ? ServeAlone(options, *roles, *cluster.client)
-                            : InviteHosts(options, metadata, *cluster.client);
+  OPENEFS_RETURN_IF_ERROR(options.hosts == 1 ? ServeAlone(options, *roles, *cluster.client)
+                                             : InviteHosts(options, metadata, *cluster.client));
+  PrintNextSteps(*roles, /*awaits_hosts=*/options.hosts > 1, !options.subnets.empty());
+  return absl::OkStatus();
 }
 
 std::string CheckHostCount(const std::string& text) {

@@ -30,6 +30,7 @@
 #include "cli/host/host_options.h"
 #include "cli/host/host_roles.h"
 #include "cli/host/node_location.h"
+#include "cli/host/preflight.h"
 #include "cli/host/root_key_file.h"
 #include "cli/host/start_roles.h"
 #include "cli/host/unused_flags.h"
@@ -41,6 +42,7 @@
 #include "common/config/members_file.h"
 #include "common/files.h"
 #include "common/log.h"
+#include "common/return_if_error.h"
 #include "common/text.h"
 #include "common/tls/authority.h"
 #include "control/enrolment/enrol.h"
@@ -210,12 +212,18 @@ class Join {
     absl::StatusOr<std::vector<HostRole>> roles = ReadHostRoles(options_.host.config_dir);
     if (!roles.ok()) return roles.status();
     roles_ = *std::move(roles);
+    // The line that `init` prints was pasted, and a host cannot change its zone.
+    if (roles_.empty() && options_.host.az == "AZ")
+      return absl::InvalidArgumentError("--az: replace AZ by this host's zone, such as az-b");
     if (absl::Status same = CheckSameAuthority(roles_, token_); !same.ok()) return same;
     const absl::StatusOr<std::string> address =
         ChooseHostAddress(options_.host, roles_, token_.members.front());
     if (!address.ok()) return address.status();
     address_ = *address;
-    return AddMissingRoles(options_.host, address_, &roles_);
+    OPENEFS_RETURN_IF_ERROR(AddMissingRoles(options_.host, address_, &roles_));
+    OPENEFS_RETURN_IF_ERROR(CheckHostIsFit(options_.host, roles_));
+    WarnOfDoubtfulDisks(options_.host, roles_);
+    return absl::OkStatus();
   }
 
   // The cluster signs a certificate for each role that has no file yet; then it gets one. A host
@@ -285,6 +293,7 @@ class Join {
       config.mount_target_interface =
           ChooseFloatingInterface(options_.host, config, !config.subnets.empty());
       ReportZonesWithoutFailover(config, *network);
+      WarnOfUnreachableRange(config, config.subnets);
       return CheckOutsideSubnets(address_, BoundHost(config), config.subnets);
     }
     return absl::OkStatus();
@@ -337,8 +346,9 @@ class Join {
       ours = *taken;
     }
     if (!ours) return absl::OkStatus();
-    const absl::Status added = AddMetadataRole(options_.host, address_, &roles_);
-    return added.ok() ? EnrolNew() : added;
+    OPENEFS_RETURN_IF_ERROR(AddMetadataRole(options_.host, address_, &roles_));
+    OPENEFS_RETURN_IF_ERROR(CheckHostIsFit(options_.host, roles_));
+    return EnrolNew();
   }
 
   absl::Status Tell() {

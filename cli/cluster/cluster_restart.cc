@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/cluster/await_restart.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/role_security.h"
 #include "cli/daemon/plaintext.h"
@@ -19,8 +20,8 @@
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
-#include "common/clock.h"
 #include "common/log.h"
+#include "common/return_if_error.h"
 #include "control/membership/cluster_lease.h"
 #include "control/membership/restart_halt.h"
 #include "control/nodes/readiness.h"
@@ -32,7 +33,6 @@ namespace openefs::cli {
 namespace {
 
 constexpr int64_t kTurnMs = 30 * 60'000;  // for several hosts that are upgraded at once
-constexpr int64_t kAskAgainMs = 500;
 
 struct RestartOptions {
   HostOptions host;
@@ -55,29 +55,18 @@ std::vector<RoleToRestart> FindRoles(const std::vector<HostRole>& all) {
   return roles;
 }
 
-absl::Status CheckWhole(const std::string& config) {
+// Stopping a node while another one is away might leave too few.
+absl::Status CheckRoleMayRestart(const std::string& config, const RoleConfig& role) {
   const auto nodes = ConnectToReplicas({.config = config});
   if (!nodes.ok()) return nodes.status();
-  if (absl::Status serve = control::CheckReplicasServe(*nodes); !serve.ok()) return serve;
+  if (nodes->LeadersViews().size() != nodes->Groups().size())
+    return absl::FailedPreconditionError("a group of metadata replicas has no leader");
+  if (role.role == Role::kMetadata)
+    OPENEFS_RETURN_IF_ERROR(control::CheckReplicaMayRestart(nodes->nodes(), role.node_id));
   const auto cluster = ConnectToCluster({.config = config});
   if (!cluster.ok()) return cluster.status();
   const auto state = control::GetClusterState(*cluster->client);
   return state.ok() ? control::CheckDataNodesAreUp(state->map()) : state.status();
-}
-
-// Stopping a node while another one is away might leave too few.
-absl::Status AwaitWhole(const HostOptions& options, const std::string& config) {
-  const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + options.patience_s * 1'000;
-  StopSignal pause;
-  while (true) {
-    const absl::Status whole = CheckWhole(config);
-    if (whole.ok()) return whole;
-    if (SystemClock::Get()->MonotonicMs() > deadline_ms) {
-      return absl::FailedPreconditionError(
-          absl::StrCat(whole.message(), ": nothing more is restarted until it is back"));
-    }
-    pause.Sleep(kAskAgainMs);
-  }
 }
 
 absl::Status RestartRole(const HostOptions& options, const RoleToRestart& each) {
@@ -134,7 +123,8 @@ absl::Status Restart(const RestartOptions& options) {
   }
   for (const RoleToRestart& each : roles) {
     if (each.runs) {
-      if (absl::Status whole = AwaitWhole(options.host, config); !whole.ok()) return whole;
+      OPENEFS_RETURN_IF_ERROR(AwaitSafeRestart(
+          options.host.patience_s, [&] { return CheckRoleMayRestart(config, each.role.config); }));
     }
     if (absl::Status ours = (*turn)->Confirm(); !ours.ok()) return ours;
     const absl::Status restarted = RestartRole(options.host, each);

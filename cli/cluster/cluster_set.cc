@@ -25,6 +25,7 @@ struct SetOptions {
   std::optional<uint64_t> rebuild_after_s;
   std::string throughput_limits;
   std::string first_file_system;
+  std::string df;
   std::optional<uint32_t> file_systems_per_account;
   std::optional<uint64_t> pack_after_s;  // 0: never
 };
@@ -82,6 +83,12 @@ absl::Status SetPacking(metadata::MetadataClient& client, uint64_t seconds) {
   return absl::OkStatus();
 }
 
+absl::Status SetDfFigure(metadata::MetadataClient& client, bool is_usable) {
+  OPENEFS_RETURN_IF_ERROR(control::SetDfShowsUsableSpace(client, is_usable));
+  std::printf("df shows %s\n", is_usable ? "how much still fits on the disks" : "8 EiB, as on EFS");
+  return absl::OkStatus();
+}
+
 // A CLI11 transform: a duration becomes its seconds, and "never" becomes 0.
 std::string ParsePackAfter(std::string& text) {
   constexpr int64_t kMaxSeconds = 366 * kMinutesInDay * 60;
@@ -116,6 +123,8 @@ int RunSet(const SetOptions& options) {
   if (status.ok() && options.pack_after_s) {
     status = SetPacking(*cluster->client, *options.pack_after_s);
   }
+  if (status.ok() && !options.df.empty())
+    status = SetDfFigure(*cluster->client, options.df == "usable");
   return status.ok() ? 0 : ReportError(status);
 }
 
@@ -147,6 +156,9 @@ void AddClusterSetCommand(CLI::App& cluster, int* exit_code) {
                    "How long a small file must be unused before it moves from the metadata disks "
                    "into a pack on the data disks: 1h, 1d (the default), 30d, or never")
       ->transform(CLI::Validator(ParsePackAfter, "DURATION"));
+  what->add_option("--df", options->df,
+                   "The free space that clients see: what still fits on the disks, or EFS's 8 EiB")
+      ->check(CLI::IsMember({"usable", "efs"}));
   what->require_option();
   set->callback([options, exit_code] { *exit_code = RunSet(*options); });
 }

@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/cluster/await_restart.h"
+#include "cli/connection/cluster_connection.h"
 #include "cli/connection/metadata_members.h"
 #include "cli/connection/role_security.h"
 #include "cli/host/addresses.h"
@@ -28,6 +30,8 @@
 #include "common/log.h"
 #include "common/return_if_error.h"
 #include "control/nodes/metadata_nodes.h"
+#include "control/nodes/readiness.h"
+#include "control/records/maintenance_record.h"
 
 namespace openefs::cli {
 namespace {
@@ -184,6 +188,20 @@ absl::Status RestartMovedRoles(const HostOptions& options, const calls::Security
   return absl::OkStatus();
 }
 
+absl::Status CheckReplicaMayMove(const HostOptions& host, const HostRole& replica,
+                                 const control::MetadataNodes& nodes) {
+  const NodeId id = replica.config.node_id;
+  // The host has lost its address or its peers, and this command is the way back.
+  if (!nodes.Serve() || !nodes.nodes().contains(id)) return absl::OkStatus();
+  OPENEFS_RETURN_IF_ERROR(control::CheckReplicaMayRestart(nodes.nodes(), id));
+  OPENEFS_ASSIGN_OR_RETURN(const ClusterConnection cluster,
+                           ConnectToCluster({.config = SpeakerConfig(host.config_dir, replica)}));
+  metadata::RecordStore records(cluster.client.get());
+  return control::CheckNoOtherMaintenance(records, [&](const auto& window) {
+    return std::ranges::count(window.metadata_nodes(), id) > 0;
+  });
+}
+
 absl::Status SetAddress(const SetAddressOptions& options) {
   const HostOptions& host = options.host;
   OPENEFS_ASSIGN_OR_RETURN(const std::vector<HostRole> roles, ReadHostRoles(host.config_dir));
@@ -195,6 +213,11 @@ absl::Status SetAddress(const SetAddressOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(const calls::SecurityPtr security, BorrowRoleSecurity(first));
   move.members = ReadKnownMembers(roles);
   OPENEFS_ASSIGN_OR_RETURN(const NodeId peer, LearnMembers(options, security, &move.members));
+  if (first.role == Role::kMetadata && !host.no_start) {
+    OPENEFS_RETURN_IF_ERROR(AwaitSafeRestart(host.patience_s, [&] {
+      return CheckReplicaMayMove(host, roles.front(), AskKnownMembers(move.members, security));
+    }));
+  }
   if (first.role == Role::kMetadata) MoveOwnMember(first, move.address, &move.members);
   std::erase_if(move.members, [&](const MetadataNodeConfig& node) {
     return node.generation == 0 && node.id != peer;

@@ -13,6 +13,7 @@
 #include "cli/cluster/status_text.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/remote_blobs.h"
+#include "cli/host/own_host.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/text.h"
@@ -41,6 +42,7 @@ int RunClusterStatus(const StatusOptions& options) {
     std::this_thread::sleep_for(kMeasureRepairFor);
     if (!observer.CountBacklog(seen).ok()) seen = observer.Observe();
   }
+  seen.own_host = InspectOwnHost(options.location.config, seen);
   if (options.json) {
     boost::json::object status = control::DescribeCluster(observer.metadata(), seen);
     if (seen.error.ok()) status["root_key"] = control::Describe(seen.root_key);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
 #include "control/enrolment/revocation.h"
@@ -80,8 +81,10 @@ absl::Status CheckDispensable(const HostSurvey& survey, const calls::NodeNames& 
   for (pb::DataNode& node : *map.mutable_data_nodes()) {
     if (survey.revoked.contains({Role::kDataNode, node.node_id()})) node.set_status(pb::NODE_DOWN);
   }
-  absl::Status status = control::CheckQuorumsWithout(answers, survey.state, nodes);
+  std::string interruption;
+  absl::Status status = control::CheckQuorumsWithout(answers, survey.state, nodes, &interruption);
   status.Update(control::CheckReadableWithout(map, nodes, accept_one_zone_loss));
+  if (status.ok() && !interruption.empty()) PrintNotice("warning: " + interruption);
   return status;
 }
 

@@ -16,6 +16,7 @@
 #include "common/shards.h"
 #include "control/groups/migration.h"
 #include "control/placement/fragment_places.h"
+#include "control/status/disks.h"
 #include "control/status/maintenance_status.h"
 #include "control/status/node_builds.h"
 #include "control/status/phrases.h"
@@ -75,11 +76,36 @@ std::string RootKeyLine(const control::RootKeyState& key) {
 
 void PrintTotals(const Observation& seen) {
   const control::Capacity capacity = control::CapacityOf(seen, control::HostsOf(seen));
-  SafePrintf("\nCapacity: %s used, %s free of %s (raw, on %s)\n", ByteSizeText(capacity.used_bytes),
+  std::printf("\n");
+  for (const control::PoolSpace& space : control::UsableSpacesOf(seen)) {
+    SafePrintf("Space%s: %s free of %s for files; %s fills first\n",
+               space.pool == Pool() ? "" : " (" + space.pool.Name() + ")",
+               ByteSizeText(space.available_bytes), ByteSizeText(space.total_bytes),
+               space.fills_first);
+  }
+  SafePrintf("Capacity: %s used, %s free of %s (raw, on %s)\n", ByteSizeText(capacity.used_bytes),
              ByteSizeText(capacity.free_bytes), ByteSizeText(capacity.total_bytes),
              control::Counted(seen.data_nodes.size(), "reachable data node"));
   for (const std::string& line : control::DescribeProgress(seen)) SafePrintf("%s\n", line);
   SafePrintf("Root key: %s\n", RootKeyLine(seen.root_key));
+  SafePrintf("Notices: %s\n", seen.sends_notices ? "on" : "off; see `openefs notices set --help`");
+}
+
+std::string FillBar(int percent) {
+  constexpr int kCells = 10;
+  const std::string filled(static_cast<size_t>(percent * kCells / 100), '#');
+  return absl::StrCat("[", filled, std::string(kCells - filled.size(), '.'), "] ", percent, "%");
+}
+
+Table DiskTable(const Observation& seen) {
+  Table table({"DISK", "NODE", "SIZE", "FILL", "STATE"});
+  for (const control::ClusterDisk& disk : control::DisksOf(seen)) {
+    table.Add({disk.Name(), calls::FormatNodeName(disk.node),
+               disk.used_percent ? ByteSizeText(disk.total_bytes) : "-",
+               disk.used_percent ? FillBar(*disk.used_percent) : "-",
+               disk.is_usable ? disk.state : absl::AsciiStrToUpper(disk.state)});
+  }
+  return table;
 }
 
 Table HostTable(const Observation& seen) {
@@ -238,6 +264,7 @@ void PrintClusterStatus(const Observation& seen) {
   PrintVerdict(control::JudgeCluster(seen));
   if (seen.error.ok()) {
     PrintTotals(seen);
+    PrintSection(DiskTable(seen));
     PrintSection(HostTable(seen));
     PrintSection(FrontEndTable(seen));
   }

@@ -42,11 +42,11 @@ void PrintInheritedAccessNotice(EfsCalls& calls, const std::string& id) {
   const auto copy = calls.ReadFileSystem(id);
   if (!copy.ok()) return;  // the command itself has succeeded
   if (InheritsClientsAnywhere(calls, *copy)) {
-    const std::string account =
-        calls.account() == efs_keys::kUsualAccount ? "" : " --account " + calls.account();
     PrintNotice(absl::StrCat(id, " admits ", InheritedClientsText(copy->inherited_access()), "."));
-    PrintNotice(absl::StrCat("To admit others: openefs mount-target create ", id, account,
-                             " --security-group GROUP"));
+    PrintNotice(
+        calls.account() == efs_keys::kUsualAccount
+            ? "To admit others, see --allow in `openefs fs update --help`."
+            : "To admit others, see --security-group in `openefs mount-target create --help`.");
   }
   if (metadata::InheritsPolicies(*copy)) {
     PrintNotice(

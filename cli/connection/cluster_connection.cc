@@ -23,10 +23,29 @@ namespace {
 // A person waits for the answer.
 constexpr int64_t kPatienceMs = 10'000;
 
+// The configuration of a role of this host that may administer the cluster. Empty: there is none.
+// One that this user may not look at counts, so that the error names the cause.
+std::string FindHostConfig() {
+  const std::filesystem::path directory = HostConfigDirectory();
+  for (const char* name : {"control.yaml", "metadata.yaml"}) {
+    std::error_code unreadable;
+    if (std::filesystem::exists(directory / name, unreadable) || unreadable)
+      return directory / name;
+  }
+  return "";
+}
+
 // Where the metadata nodes are, and what to show them.
 absl::Status Find(const ClusterLocation& location, ClusterConnection& cluster) {
   if (location.config.empty()) {
     absl::StatusOr<std::vector<RoleAddress>> nodes = ReadRoleAddresses(location.data_dir);
+    if (absl::IsNotFound(nodes.status()) && location.data_dir == ClusterLocation().data_dir &&
+        FindHostConfig().empty()) {
+      return absl::NotFoundError(absl::StrCat(
+          nodes.status().message(), ", and ", HostConfigDirectory(),
+          " has no control or metadata node. Run this on a host that has one, or begin a cluster: "
+          "`openefs cluster init --help`"));
+    }
     if (!nodes.ok()) return nodes.status();
     cluster.metadata_nodes = *std::move(nodes);
     absl::StatusOr<calls::SecurityPtr> security = BorrowDevSecurity(location.data_dir);
@@ -44,18 +63,6 @@ absl::Status Find(const ClusterLocation& location, ClusterConnection& cluster) {
   absl::StatusOr<calls::SecurityPtr> security = BorrowRoleSecurity(*config);
   if (security.ok()) cluster.security = *std::move(security);
   return security.status();
-}
-
-// The configuration of a role of this host that may administer the cluster. Empty: there is none.
-// One that this user may not look at counts, so that the error names the cause.
-std::string FindHostConfig() {
-  const std::filesystem::path directory = HostConfigDirectory();
-  for (const char* name : {"control.yaml", "metadata.yaml"}) {
-    std::error_code unreadable;
-    if (std::filesystem::exists(directory / name, unreadable) || unreadable)
-      return directory / name;
-  }
-  return "";
 }
 
 }  // namespace

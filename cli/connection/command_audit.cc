@@ -38,7 +38,8 @@ constexpr std::string_view kRepairWords[] = {
 
 // Most of these name a file, but a user may pass the secret itself by mistake.
 constexpr std::string_view kSecretOptions[] = {
-    "credentials", "new-recovery-key", "passphrase-file", "recovery-key", "root-key-file", "token"};
+    "credentials", "new-recovery-key", "passphrase-file", "recovery-key", "root-key-file",
+    "token",       "password-file",    "webhook",         "webhook-file"};
 
 CommandAudit* running_command_audit = nullptr;
 
@@ -53,7 +54,8 @@ std::string UnixUserName() {
 }
 
 bool MayBeSecret(const std::string& option, const std::string& value) {
-  const bool url_with_password = absl::StrContains(value, "://") && absl::StrContains(value, '@');
+  const bool url_with_password =
+      (option == "smtp" || absl::StrContains(value, "://")) && absl::StrContains(value, '@');
   return std::ranges::count(kSecretOptions, option) > 0 || url_with_password ||
          absl::StrContains(value, control::JoinToken::kPrefix);
 }

@@ -39,7 +39,11 @@ class Follower : public std::enable_shared_from_this<Follower> {
   }
 
   // Everybody, at once; then one after the other.
-  void Start() {
+  void Start(const std::map<NodeId, std::string>& addresses) {
+    {
+      MutexLock lock(mu_);
+      addresses_ = addresses;
+    }
     for (const auto& channel : Channels()) Ask(*channel, false);
     AskLater();
   }
@@ -49,6 +53,11 @@ class Follower : public std::enable_shared_from_this<Follower> {
     MutexLock lock(mu_);
     for (const auto& [node, channel] : channels_) channels.push_back(channel);
     return channels;
+  }
+
+  std::map<NodeId, std::string> Addresses() {
+    MutexLock lock(mu_);
+    return addresses_;
   }
 
  private:
@@ -129,7 +138,11 @@ class Follower : public std::enable_shared_from_this<Follower> {
         channel = router_->Connect(node.address, {security_, Role::kMetadata, node.id});
         client_->AddEndpoint(node.id, metadata::MakeRemoteEndpoint(channel));
       }
+      addresses_[node.id] = node.address;
       news = true;
+    }
+    for (const auto& peer : status.peers()) {
+      if (peer.removed()) addresses_.erase(peer.node_id());
     }
     return news;
   }
@@ -142,6 +155,7 @@ class Follower : public std::enable_shared_from_this<Follower> {
   Mutex mu_;
   metadata::GrowingMetadataClient* client_ ABSL_GUARDED_BY(mu_);
   std::map<NodeId, std::shared_ptr<calls::Channel>> channels_ ABSL_GUARDED_BY(mu_);
+  std::map<NodeId, std::string> addresses_ ABSL_GUARDED_BY(mu_);
   std::vector<MetadataNodeConfig> moved_ ABSL_GUARDED_BY(mu_);  // with their newest addresses
   std::string cluster_id_ ABSL_GUARDED_BY(mu_);
   NodeId asked_ ABSL_GUARDED_BY(mu_) = 0;
@@ -162,7 +176,7 @@ class FollowingClientImpl final : public FollowingClient {
     follower_ =
         std::make_shared<Follower>(client_.get(), std::move(channels), std::move(cluster_id),
                                    std::move(security), std::move(members_file), router_);
-    follower_->Start();
+    follower_->Start(addresses);
   }
   ~FollowingClientImpl() override { follower_->Detach(); }
 
@@ -173,6 +187,9 @@ class FollowingClientImpl final : public FollowingClient {
   GroupId GroupOf(FileSystemId fs_id) const override { return client_->GroupOf(fs_id); }
   metadata::MetadataChannels Channels() const override {
     return [follower = follower_] { return follower->Channels(); };
+  }
+  control::KnownAddresses Addresses() const override {
+    return [follower = follower_] { return follower->Addresses(); };
   }
   std::shared_ptr<calls::Router> router() const override { return router_; }
 

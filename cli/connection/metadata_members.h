@@ -11,6 +11,7 @@
 #include "common/calls/security.h"
 #include "common/config/role_config.h"
 #include "common/ids.h"
+#include "control/nodes/metadata_nodes.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/secrets/vault.h"
 
@@ -20,6 +21,8 @@ class FollowingClient : public metadata::MetadataClient {
  public:
   // Tells the channels to the nodes that are known when it is called. It may outlive the client.
   virtual metadata::MetadataChannels Channels() const = 0;
+  // The same for the addresses of the members.
+  virtual control::KnownAddresses Addresses() const = 0;
   // Makes channels that use these nodes as relays.
   virtual std::shared_ptr<calls::Router> router() const { return nullptr; }
 };

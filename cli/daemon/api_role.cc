@@ -1,5 +1,6 @@
 #include "cli/daemon/api_role.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 #include <vector>
@@ -64,11 +65,11 @@ std::string ApiLine(const std::string& address_and_port, const std::string& regi
                       " AWS_SECRET_ACCESS_KEY=", key.secret());
 }
 
-ApiRole::ApiRole(metadata::MetadataClient* client,
-                 const std::map<NodeId, std::string>& metadata_nodes, calls::SecurityPtr security,
-                 control::Network network, const ApiLimits& limits, RootKeyPtr root_key,
-                 metadata::KeyServicePtr outside_kms, control::FileDataAccess data,
-                 control::HttpServerOptions http, metadata::CertificateSource files)
+ApiRole::ApiRole(metadata::MetadataClient* client, const control::KnownAddresses& metadata_nodes,
+                 calls::SecurityPtr security, control::Network network, const ApiLimits& limits,
+                 RootKeyPtr root_key, metadata::KeyServicePtr outside_kms,
+                 control::FileDataAccess data, control::HttpServerOptions http,
+                 metadata::CertificateSource files)
     : network_(std::move(network)),
       limits_(limits),
       root_key_(std::move(root_key)),
@@ -121,7 +122,8 @@ void ApiRole::FollowAddedSubnets(const std::vector<metadata::Record>& changed) {
   const control::Network& current =
       extended_networks_.empty() ? network_ : extended_networks_.back();
   control::Network extended = control::WithAddedSubnets(current, added);
-  if (extended.subnets.size() == current.subnets.size()) return;
+  constexpr auto kRange = &control::Subnet::cidr;
+  if (std::ranges::equal(extended.subnets, current.subnets, {}, kRange, kRange)) return;
   const control::ApiServices services =
       ServicesFor(extended_networks_.emplace_back(std::move(extended)), services_.metadata);
   server_.Reconfigure(services, AllActions(), QueryHandlerOf(services));

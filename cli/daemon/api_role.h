@@ -36,7 +36,7 @@ class ApiRole {
   // `security` null: in clear. `outside_kms`: where `network` names one. `files` may name a
   // certificate and its key; otherwise the cluster's authority certifies this host, and the
   // names in `files`.
-  ApiRole(metadata::MetadataClient* client, const std::map<NodeId, std::string>& metadata_nodes,
+  ApiRole(metadata::MetadataClient* client, const control::KnownAddresses& metadata_nodes,
           calls::SecurityPtr security, control::Network network, const ApiLimits& limits,
           RootKeyPtr root_key, metadata::KeyServicePtr outside_kms, control::FileDataAccess data,
           control::HttpServerOptions http, metadata::CertificateSource files = {});

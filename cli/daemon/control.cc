@@ -14,12 +14,16 @@
 #include "cli/daemon/role_process.h"
 #include "cli/host/node_location.h"
 #include "cli/input/command.h"
+#include "cli/output/mount_line.h"
 #include "common/clock.h"
 #include "common/files.h"
+#include "common/host_port.h"
 #include "common/random.h"
+#include "common/text.h"
 #include "control/backup/store_prober.h"
 #include "control/groups/jobs.h"
 #include "control/nodes/replica_admin.h"
+#include "control/notices/notifier.h"
 #include "control/outside_kms/outside_kms.h"
 #include "control/resources/network.h"
 #include "control/role/control_role.h"
@@ -29,10 +33,20 @@ namespace openefs::cli {
 namespace {
 
 // Those of the configuration may all be gone by the time that this process gets the job.
-control::ConnectReplicas ReplicasOf(RoleConfig config, calls::SecurityPtr security) {
-  return [config = std::move(config), security = std::move(security)](auto signal) {
-    return std::make_unique<control::ReplicaAdmin>(AddressesOf(config), security, nullptr, signal);
+control::ConnectReplicas ReplicasOf(control::KnownAddresses known, calls::SecurityPtr security) {
+  return [known = std::move(known), security = std::move(security)](auto signal) {
+    return std::make_unique<control::ReplicaAdmin>(control::MetadataNodes(known, security), signal);
   };
+}
+
+control::NotifierOptions NotifierOptionsOf(const RoleConfig& config, RootKeyPtr root_key) {
+  control::NotifierOptions options{std::move(root_key)};
+  const std::string host = ToValidUtf8(AdvertisedHost(config));
+  const bool is_reachable =
+      !config.api_listen.empty() && !IsAnyAddress(host) && host != "127.0.0.1";
+  if (is_reachable) options.api_address = JoinHostPort(host, PortIn(config.api_listen));
+  if (!config.members_file.empty()) options.cache_file = config.members_file + ".notices";
+  return options;
 }
 
 // Only a certificate gives a control node a number.
@@ -55,10 +69,11 @@ class ControlProcess final : public RunningRole {
         store_prober_(client_.get(), root_key_, ControlNodeName(config, security_)),
         control_(client_.get(), blobs_.get(), RemoteDataNodes(security_), root_key_, kms_,
                  SystemClock::Get(), SystemRandom::Get(), {},
-                 ReadSmallFile(config.cluster_ca).value_or(""), ReplicasOf(config, security_),
-                 &store_prober_),
-        health_(client_.get(), control::MetadataNodes(AddressesOf(config), security_),
-                RemoteDataNodes(security_)) {
+                 ReadSmallFile(config.cluster_ca).value_or(""),
+                 ReplicasOf(client_->Addresses(), security_), &store_prober_),
+        health_(client_.get(), {client_->Addresses(), security_}, RemoteDataNodes(security_)),
+        notifier_(client_.get(), {client_->Addresses(), security_}, RemoteDataNodes(security_),
+                  NotifierOptionsOf(config, root_key_)) {
     RegisterInBackground(registration_, client_.get(), config, security_);
   }
 
@@ -78,7 +93,7 @@ class ControlProcess final : public RunningRole {
     certificate.names = config.api_names;
     if (!config.advertise.empty())
       certificate.names.insert(certificate.names.begin(), config.advertise);
-    api_ = std::make_unique<ApiRole>(client_.get(), AddressesOf(config), security_,
+    api_ = std::make_unique<ApiRole>(client_.get(), client_->Addresses(), security_,
                                      std::move(network), config.api_limits, root_key_, kms_,
                                      control::FileDataAccess{blobs_.get(), control_.data_keys()},
                                      ListenAt(config.api_listen), std::move(certificate));
@@ -98,6 +113,7 @@ class ControlProcess final : public RunningRole {
   control::StoreProber store_prober_;
   control::ControlRole control_;
   control::HealthMetrics health_;
+  control::Notifier notifier_;
   std::unique_ptr<ApiRole> api_;  // null: none
   PeriodicWorker registration_;
 };

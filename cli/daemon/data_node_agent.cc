@@ -5,6 +5,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "control/records/system_client.h"
+#include "metadata/contract/usable_space.h"
 
 namespace openefs::cli {
 namespace {
@@ -82,6 +83,7 @@ bool DataNodeAgent::Heartbeat() {
   heartbeat->set_full(status.full());
   heartbeat->set_low_space(status.low_space());
   heartbeat->set_capacity_bytes(status.capacity_bytes());
+  if (status.capacity_bytes() > 0) *heartbeat->mutable_room() = metadata::RoomOf(status);
   const absl::Status heard =
       control::Execute(*client_, kSystemGroup, std::move(operation), {.signal = worker_.signal()})
           .status();

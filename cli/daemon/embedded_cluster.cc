@@ -28,6 +28,7 @@
 #include "control/backup/store_prober.h"
 #include "control/keys/access_key_admin.h"
 #include "control/nodes/replica_admin.h"
+#include "control/notices/notifier.h"
 #include "control/outside_kms/outside_kms.h"
 #include "control/provisioning/bootstrap.h"
 #include "control/resources/network.h"
@@ -119,6 +120,7 @@ class EmbeddedClusterImpl final : public EmbeddedCluster {
   std::unique_ptr<control::ControlRole> control_;
   std::unique_ptr<control::HealthMetrics> health_;
   std::unique_ptr<control::StoreProber> store_prober_;
+  std::unique_ptr<control::Notifier> notifier_;
   std::unique_ptr<ApiRole> api_;
   std::unique_ptr<metrics::MetricsServer> metrics_;
   std::optional<metrics::ReadinessMonitor> readiness_;
@@ -303,6 +305,9 @@ absl::Status EmbeddedClusterImpl::StartControl() {
                                                        nullptr, signal);
       });
   store_prober_ = std::make_unique<control::StoreProber>(client_.get(), root_key_, "dev");
+  notifier_ = std::make_unique<control::Notifier>(
+      client_.get(), control::MetadataNodes(status_addresses_, control_security_),
+      ConnectDirectly(), control::NotifierOptions{root_key_});
   if (metrics_ != nullptr) {
     health_ = std::make_unique<control::HealthMetrics>(
         client_.get(), control::MetadataNodes(status_addresses_, control_security_),
@@ -317,8 +322,9 @@ absl::Status EmbeddedClusterImpl::StartApi() {
       control::MakeNetwork(cluster_id_, RoleConfig().region, subnets_, options_.nfs_port);
   if (options_.kms) network.kms = options_.kms->endpoint;
   api_ = std::make_unique<ApiRole>(
-      client_.get(), status_addresses_, control_security_, network, options_.api_limits, root_key_,
-      kms_, control::FileDataAccess{control_blobs_.get(), control_->data_keys()},
+      client_.get(), [addresses = status_addresses_] { return addresses; }, control_security_,
+      network, options_.api_limits, root_key_, kms_,
+      control::FileDataAccess{control_blobs_.get(), control_->data_keys()},
       ListenAt(options_.api_listen));
   if (absl::Status started = api_->Start(); !started.ok()) return started;
   // So that commands find it as soon as the lines below are printed.
@@ -439,6 +445,7 @@ void EmbeddedClusterImpl::Stop() {
   api_.reset();
   store_prober_.reset();
   health_.reset();
+  notifier_.reset();
   control_.reset();
   // Ends what a front-end still waits for, so that it can go.
   front_end_blobs_.clear();

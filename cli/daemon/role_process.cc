@@ -26,8 +26,8 @@ constexpr int64_t kStartAgainMs = 500;
 std::unique_ptr<control::CertificateRenewal> Renew(const RoleConfig& config,
                                                    const calls::SecurityPtr& security) {
   if (security == nullptr || !config.certificate_key.empty()) return nullptr;
-  return std::make_unique<control::CertificateRenewal>(config.certificate, security,
-                                                       AddressesOf(config));
+  return std::make_unique<control::CertificateRenewal>(
+      config.certificate, security, AddressesOf(config), [config] { return AddressesOf(config); });
 }
 
 absl::Status RunRole(const RoleConfig& config, bool waits, const StartRole& start) {

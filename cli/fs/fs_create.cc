@@ -10,12 +10,14 @@
 #include "absl/strings/str_cat.h"
 #include "cli/connection/access_notice.h"
 #include "cli/connection/efs_command.h"
+#include "cli/fs/access_options.h"
 #include "cli/fs/copy_progress.h"
 #include "cli/fs/fs_settings.h"
 #include "cli/fs/mount_targets.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
 #include "cli/legacy/file_systems.h"
+#include "cli/output/notice.h"
 #include "common/assign_or_return.h"
 #include "common/random.h"
 #include "common/text.h"
@@ -45,6 +47,8 @@ struct NewFsOptions : EfsOptions {
   std::string snapshot;
   bool no_wait = false;
   std::vector<std::string> security_groups;
+  control::Restrictions restrictions;
+  bool backup = false;
   FsSettings settings;
 };
 
@@ -60,8 +64,12 @@ json::object Request(const NewFsOptions& options, bool can_encrypt) {
   if (options.max_io) request["PerformanceMode"] = "maxIO";
   if (!options.shards.empty())
     tags.push_back({{"Key", control::kShardsTag}, {"Value", options.shards}});
-  if (!options.root_mode.empty())
-    tags.push_back({{"Key", control::kRootModeTag}, {"Value", options.root_mode}});
+  // Otherwise only root could write to the root directory, and nobody is root.
+  const bool is_for_all = options.restrictions.root_squash == true && options.source.empty();
+  const std::string root_mode =
+      options.root_mode.empty() && is_for_all ? "1777" : options.root_mode;
+  if (!root_mode.empty()) tags.push_back({{"Key", control::kRootModeTag}, {"Value", root_mode}});
+  if (options.backup) request["Backup"] = true;
   if (!tags.empty()) request["Tags"] = std::move(tags);
   if (!options.snapshot.empty()) request["SnapshotId"] = options.snapshot;
   if (options.source.empty() || options.no_encryption)  // a copy has its source's key
@@ -79,6 +87,9 @@ absl::Status Configure(EfsCalls& calls, const std::string& id, const NewFsOption
   const FsSettings& settings = options.settings;
   absl::Status status = ApplyLifecycle(calls, id, settings);
   if (status.ok()) status = ApplyLimits(calls, id, settings, efs_keys::kUsualAccount);
+  if (status.ok() && !options.restrictions.empty())
+    status =
+        control::RestrictFileSystem(calls.records(), calls.account(), id, options.restrictions);
   if (status.ok()) status = ApplyDeletionProtection(calls, id, settings);
   if (status.ok()) return status;
   if (options.source.empty() && calls.Call("DeleteFileSystem", {{"FileSystemId", id}}).ok())
@@ -155,7 +166,8 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
   }
   std::printf("%s\n", id.c_str());
   if (!options.quiet) {
-    PrintMountLines(OnlyAvailable(targets), calls.network().nfs_port, options.tls);
+    PrintMountLines(calls, OnlyAvailable(targets), options.tls);
+    if (!options.restrictions.empty()) PrintNotice(AccessSummaryOf(calls, id).value_or(""));
     if (!options.source.empty()) PrintInheritedAccessNotice(calls, id);
   }
   return absl::OkStatus();
@@ -191,7 +203,8 @@ void AddCopyOptions(CLI::App& create, NewFsOptions* options) {
                 "Return once the copy has begun, without mount targets")
       ->needs(from)
       ->excludes("--security-group", "--ia-after", "--archive-after", "--back-after-access",
-                 "--guaranteed-mibps", "--highest-mibps", "--limits", "--deletion-protection");
+                 "--guaranteed-mibps", "--highest-mibps", "--limits", "--deletion-protection",
+                 "--allow", "--read-only", "--read-write", "--root-squash", "--no-root-squash");
 }
 
 }  // namespace
@@ -203,7 +216,11 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
   create->add_option("name", options->name, "Display name; the cluster assigns the id");
   create->add_flag("--no-mount-targets", options->no_mount_targets,
                    "Do not create mount targets (see openefs mount-target create)");
-  AddSecurityGroupOption(*create, &options->security_groups)->excludes("--no-mount-targets");
+  AddAccessOptions(*create, &options->restrictions);
+  AddSecurityGroupOption(*create, &options->security_groups)
+      ->excludes("--no-mount-targets", "--allow");
+  create->add_flag("--backup", options->backup,
+                   "Back it up every day, as `openefs backup policy NAME on`");
   CLI::Option* plain =
       create->add_flag("--no-encryption", options->no_encryption, "Disable encryption at rest");
   create
@@ -227,7 +244,8 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
       ->check([](const std::string& count) { return count.empty() ? "needs a number" : ""; })
       ->needs(max_io);
   create
-      ->add_option("--root-mode", options->root_mode, "Mode of the root directory (default: 0755)")
+      ->add_option("--root-mode", options->root_mode,
+                   "Mode of the root directory (default: 0755, and 1777 with --root-squash)")
       ->check(NotEmpty);
   AddFsSettingsOptions(*create, &options->settings);
   AddCopyOptions(*create, options.get());

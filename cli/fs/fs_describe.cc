@@ -8,11 +8,13 @@
 #include "absl/time/time.h"
 #include "cli/connection/access_notice.h"
 #include "cli/connection/efs_command.h"
+#include "cli/fs/access_options.h"
 #include "cli/fs/copy_progress.h"
 #include "cli/fs/meter_text.h"
 #include "cli/fs/mount_targets.h"
 #include "cli/input/command.h"
 #include "cli/output/safe_printf.h"
+#include "common/assign_or_return.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -55,10 +57,12 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
   if (!key_change.ok()) return key_change.status();
   const auto meter = calls.Call("DescribeMeter", which);
   if (!meter.ok()) return meter.status();
+  OPENEFS_ASSIGN_OR_RETURN(const std::string access, AccessSummaryOf(calls, *id));
   boost::json::object& file_system = found->at(0).as_object();
   if (options.json) {
     file_system["MountTargets"] = *targets;
     file_system["Meter"] = *meter;
+    file_system["Access"] = access;
     if (!key_change->empty()) file_system["DataKey"] = *key_change;
     PrintJson(file_system);
     return absl::OkStatus();
@@ -70,13 +74,14 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
              SizeOf(file_system), key.empty() ? "none, it is not encrypted" : key,
              TextOf(file_system, "Tags"));
   SafePrintf("dns     %s.efs.%s.amazonaws.com\n", id->c_str(), calls.network().region);
+  SafePrintf("access  %s\n", access);
   if (file_system.contains("Copy")) SafePrintf("copy    %s\n", CopyText(file_system.at("Copy")));
   if (file_system.contains("DeletionProtection")) std::puts("deletion protection is on");
   const std::string problem = TextOf(file_system, "KeyProblem");
   if (!problem.empty()) SafePrintf("PROBLEM %s\n", problem);
   if (!key_change->empty()) SafePrintf("data key %s\n", key_change->c_str());
   PrintMeter(file_system, *meter);
-  PrintMountLines(*targets, calls.network().nfs_port, options.tls);
+  PrintMountLines(calls, *targets, options.tls);
   PrintInheritedAccessNotice(calls, *id);
   return absl::OkStatus();
 }

@@ -1,4 +1,4 @@
-// `openefs fs update`: changes a file system's name, throughput, life cycle or data key.
+// `openefs fs update`: changes a file system's name, access, throughput, life cycle or data key.
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <functional>
@@ -12,9 +12,13 @@
 #include "cli/connection/efs_command.h"
 #include "cli/connection/find_kms.h"
 #include "cli/connection/find_root_key.h"
+#include "cli/fs/access_options.h"
 #include "cli/fs/fs_settings.h"
 #include "cli/input/command.h"
+#include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
+#include "common/assign_or_return.h"
+#include "common/return_if_error.h"
 #include "control/keys/change_data_key.h"
 #include "proto/efs_keys.h"
 
@@ -26,6 +30,7 @@ struct UpdateFsOptions : EfsOptions {
   std::optional<std::string> name;
   std::string owner = efs_keys::kUsualAccount;
   FsSettings settings;
+  control::Restrictions restrictions;
   bool new_data_key = false;
 };
 
@@ -47,6 +52,22 @@ absl::Status Rename(EfsCalls& calls, const std::string& id, const std::string& n
   const boost::json::value tag = {{"Key", "Name"}, {"Value", name}};
   return calls.Call("TagResource", {{"ResourceId", id}, {"Tags", boost::json::array({tag})}})
       .status();
+}
+
+absl::Status Restrict(EfsCalls& calls, const UpdateFsOptions& options, const std::string& id) {
+  OPENEFS_RETURN_IF_ERROR(
+      control::RestrictFileSystem(calls.records(), calls.account(), id, options.restrictions));
+  OPENEFS_ASSIGN_OR_RETURN(const std::string summary, AccessSummaryOf(calls, id));
+  if (options.json) {
+    PrintJson({{"Access", summary}});
+  } else {
+    SafePrintf("%s\n", summary);
+  }
+  if (options.restrictions.root_squash == true)
+    PrintNotice("What only root may write is now read-only, by default also the top directory.");
+  if (!options.restrictions.networks.empty())
+    PrintNotice("Other clients that are connected now keep their access until they reconnect.");
+  return absl::OkStatus();
 }
 
 // The API has a call for each, so one may fail after others have taken effect.
@@ -77,6 +98,7 @@ std::vector<Step> StepsOf(EfsCalls& calls, const UpdateFsOptions& options, const
            [&] { return ApplyLimits(calls, id, settings, options.owner); }},
           {"deletion protection", !settings.deletion_protection.empty(),
            [&] { return ApplyDeletionProtection(calls, id, settings); }},
+          {"access", !options.restrictions.empty(), [&] { return Restrict(calls, options, id); }},
           {"data key", options.new_data_key, [&] { return ChangeKey(calls, options, id); }},
           {"name", options.name.has_value(), [&] { return Rename(calls, id, *options.name); }}};
 }
@@ -103,12 +125,13 @@ absl::Status Update(EfsCalls& calls, const UpdateFsOptions& options) {
 void AddFsUpdateCommand(CLI::App& fs, int* exit_code) {
   auto options = std::make_shared<UpdateFsOptions>();
   CLI::App* update = fs.add_subcommand(
-      "update", "Change a file system's name, throughput, lifecycle policy or data key");
+      "update", "Change a file system's name, access, throughput, lifecycle policy or data key");
   update->add_option("file-system", options->file_system, "Id or name")->required();
   CLI::Option_group* what = update->add_option_group("what", "Settings to change");
   what->add_option("--name", options->name, "The new name");
   what->add_flag("--new-data-key", options->new_data_key,
                  "Rotate the data key and re-encrypt existing data");
+  AddAccessOptions(*what, &options->restrictions);
   AddFsSettingsOptions(*what, &options->settings);
   what->require_option();
   update->add_option("--owner", options->owner,

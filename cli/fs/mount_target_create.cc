@@ -61,8 +61,7 @@ absl::Status Create(EfsCalls& calls, const NewMountTargetOptions& options) {
   if (options.json) {
     PrintJson(*targets);
   } else {
-    PrintMountLines(options.zone.empty() ? OnlyAvailable(*targets) : *targets,
-                    calls.network().nfs_port);
+    PrintMountLines(calls, options.zone.empty() ? OnlyAvailable(*targets) : *targets);
     PrintInheritedAccessNotice(calls, *id);
   }
   return absl::OkStatus();

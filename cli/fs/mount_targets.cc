@@ -10,12 +10,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/connection/efs_command.h"
+#include "cli/host/floating_addresses.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/mount_line.h"
+#include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/clock.h"
 #include "common/return_if_error.h"
+#include "control/resources/mount_target_moves.h"
 #include "control/status/front_end_list.h"
 
 namespace openefs::cli {
@@ -44,8 +47,32 @@ bool IsServedTarget(const json::value& target) {
   return TextOf(target, "LifeCycleState") == "available";
 }
 
-bool AreZonesUnserved(EfsCalls& calls, const std::set<std::string>& zones) {
-  const auto list = control::ListRunningFrontEnds(std::make_shared<StopSignal>(), calls.metadata());
+pb::FrontEndsResult RunningFrontEnds(EfsCalls& calls) {
+  return control::ListRunningFrontEnds(std::make_shared<StopSignal>(), calls.metadata());
+}
+
+// No client has mounted such a mount target, because no front-end has taken its address.
+absl::Status MoveConflictingTargets(EfsCalls& calls, const json::array& targets,
+                                    const pb::FrontEndsResult& list) {
+  const std::set<std::string> conflicts = control::ConflictingAddresses(list);
+  for (const json::value& target : targets) {
+    const std::string address = TextOf(target, "IpAddress");
+    const auto* subnet = control::SubnetIn(calls.network(), TextOf(target, "AvailabilityZoneName"));
+    if (IsServedTarget(target) || !conflicts.contains(address) || subnet == nullptr) continue;
+    PrintNotice(absl::StrCat("warning: ", address,
+                             " is in use by another machine. Keep DHCP and other machines out of ",
+                             subnet->cidr, "."));
+    const auto moved = control::MoveMountTarget(calls.records(), calls.account(),
+                                                TextOf(target, "MountTargetId"), subnet->cidr);
+    if (moved.ok()) continue;
+    return {moved.status().code(),
+            absl::StrCat(TextOf(target, "FileSystemId"), " cannot be mounted yet: ",
+                         moved.status().message(), ". See `openefs cluster add-subnet --help`")};
+  }
+  return absl::OkStatus();
+}
+
+bool AreZonesUnserved(const pb::FrontEndsResult& list, const std::set<std::string>& zones) {
   return list.complete() && std::ranges::none_of(zones, [&](const std::string& zone) {
            return control::HasFrontEndFor(list, zone) || control::HasStandbyFor(list, zone);
          });
@@ -78,8 +105,10 @@ absl::StatusOr<json::array> AwaitMountTargets(EfsCalls& calls, const std::string
     const std::string awaited =
         absl::StrCat("a front-end in ", absl::StrJoin(zones, ", "), " to serve ", id);
     const int64_t now_ms = SystemClock::Get()->MonotonicMs();
-    if (!AreZonesUnserved(calls, zones)) served_ms = now_ms;
-    if (now_ms > began_ms + kAnnounceWaitMs && !std::exchange(announced, true)) {
+    const pb::FrontEndsResult front_ends = RunningFrontEnds(calls);
+    OPENEFS_RETURN_IF_ERROR(MoveConflictingTargets(calls, *targets, front_ends));
+    if (!AreZonesUnserved(front_ends, zones)) served_ms = now_ms;
+    if (now_ms > began_ms + 2 * kAnnounceWaitMs && !std::exchange(announced, true)) {
       std::fprintf(stderr, "waiting for %s\n", EscapeUnprintable(awaited).c_str());
     }
     const bool is_unserved = now_ms > served_ms + kUnservedZoneMs;
@@ -159,20 +188,28 @@ json::array OnlyAvailable(const json::array& mount_targets) {
 }
 
 void WarnIfZoneIsUnserved(EfsCalls& calls, const std::string& zone) {
-  if (!AreZonesUnserved(calls, {zone})) return;
+  if (!AreZonesUnserved(RunningFrontEnds(calls), {zone})) return;
   std::fprintf(stderr,
                "warning: %s has no running front-end, so its mount target cannot be mounted yet. "
                "See `openefs cluster status`.\n",
                EscapeUnprintable(zone).c_str());
 }
 
-void PrintMountLines(const json::array& mount_targets, int port, bool tls) {
+void PrintMountLines(EfsCalls& calls, const json::array& mount_targets, bool tls) {
+  if (mount_targets.empty()) return;
+  const std::string id = TextOf(mount_targets.front(), "FileSystemId");
+  const auto tags = calls.ReadFileSystem(id).value_or(pb::EfsFileSystem()).tags();
+  const auto name = std::ranges::find(tags, "Name", &pb::EfsTag::key);
+  const std::string directory = MountDirectoryOf(id, name == tags.end() ? "" : name->value());
   for (const json::value& target : mount_targets) {
     const std::string access_point = TextOf(target, "AccessPointId");
     SafePrintf("%s  %s%s%s\n", TextOf(target, "AvailabilityZoneName"),
-               MountLine(TextOf(target, "IpAddress"), port, tls),
+               MountLine(TextOf(target, "IpAddress"), calls.network().nfs_port, tls,
+                         access_point.empty() ? directory : access_point),
                access_point.empty() ? "" : "  # ", access_point);
   }
+  std::fflush(stdout);
+  WarnOfUnreachableRanges(calls.metadata());
 }
 
 }  // namespace openefs::cli

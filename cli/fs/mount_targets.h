@@ -15,10 +15,10 @@ CLI::Option* AddSecurityGroupOption(CLI::App& command, std::vector<std::string>*
 absl::StatusOr<boost::json::array> FindSecurityGroups(EfsCalls& calls,
                                                       const std::vector<std::string>& groups);
 
-// One in each zone, and waits until front-ends serve them. Those that are there
-// stay. `access_point`: the one that they lead to; empty: the whole file system. Returns them as
-// the API describes them. If only some are served, it warns of the others on standard error.
-// All of them get `security_groups`, unless that is empty.
+// One in each zone, and waits until front-ends serve them. Those that are there stay, unless
+// another machine has their address. `access_point`: the one that they lead to; empty: the whole
+// file system. Returns them as the API describes them. If only some are served, it warns of the
+// others on standard error. All of them get `security_groups`, unless that is empty.
 absl::StatusOr<boost::json::array> MakeMountTargets(EfsCalls& calls, const std::string& id,
                                                     const std::string& access_point = "",
                                                     const boost::json::array& security_groups = {});
@@ -29,6 +29,6 @@ boost::json::array OnlyAvailable(const boost::json::array& mount_targets);
 void WarnIfZoneIsUnserved(EfsCalls& calls, const std::string& zone);
 
 // The commands with which clients of each zone mount it.
-void PrintMountLines(const boost::json::array& mount_targets, int port, bool tls = false);
+void PrintMountLines(EfsCalls& calls, const boost::json::array& mount_targets, bool tls = false);
 
 }  // namespace openefs::cli

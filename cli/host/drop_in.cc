@@ -3,8 +3,11 @@
 #include <filesystem>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/files.h"
+#include "common/paths.h"
+#include "common/text.h"
 
 namespace openefs::cli {
 namespace {
@@ -55,6 +58,14 @@ std::string WithoutSecrets(const HostOptions& options, const HostRole& role) {
       "\nBindPaths=", fs::path(role.config.certificate).parent_path().string(), "\n");
 }
 
+absl::Status WriteUnitFile(const fs::path& file, const std::string& text) {
+  const fs::path directory = file.parent_path();
+  std::error_code error;
+  fs::create_directories(directory, error);
+  if (error) return absl::PermissionDeniedError(directory.string() + ": " + error.message());
+  return WriteFileDurably(file, text);
+}
+
 }  // namespace
 
 absl::Status WriteDropIn(const HostOptions& options, const HostRole& role) {
@@ -64,11 +75,7 @@ absl::Status WriteDropIn(const HostOptions& options, const HostRole& role) {
       MirrorWritable(role.config.mirror_dir),
       Writable(fs::path(role.config.members_file).parent_path()), WithoutSecrets(options, role));
   if (text.empty()) return RemoveDropIn(options, role);
-  const fs::path directory = PathOf(role).parent_path();
-  std::error_code error;
-  fs::create_directories(directory, error);
-  if (error) return absl::PermissionDeniedError(directory.string() + ": " + error.message());
-  return WriteFileDurably(PathOf(role), text);
+  return WriteUnitFile(PathOf(role), text);
 }
 
 absl::Status RemoveDropIn(const HostOptions& options, const HostRole& role) {
@@ -76,6 +83,30 @@ absl::Status RemoveDropIn(const HostOptions& options, const HostRole& role) {
   if (HasUnits(options)) fs::remove(PathOf(role), error);
   if (error) return absl::PermissionDeniedError(PathOf(role).string() + ": " + error.message());
   return absl::OkStatus();
+}
+
+absl::Status CheckUnitsCanSee(const std::string& path) {
+  // ProtectHome and PrivateTmp.
+  for (const char* hidden : {"/home", "/root", "/run/user", "/tmp", "/var/tmp"}) {
+    if (!LiesIn(path, hidden)) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat(path, ": the services cannot see ", hidden,
+                     ". Choose a directory elsewhere, such as below /mnt or /srv"));
+  }
+  if (path.find_first_of("\"\\%") == std::string::npos && EscapeUnprintable(path) == path)
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      path + ": a path for the services cannot contain \", \\, % or control characters");
+}
+
+absl::Status AllowBackupDirectory(const HostRole& control, const std::string& path) {
+  const fs::path file = PathOf(control).replace_filename("backups.conf");
+  absl::StatusOr<std::string> text = ReadSmallFile(file);
+  if (absl::IsNotFound(text.status())) text = "[Service]\n";
+  if (!text.ok()) return text.status();
+  // The node starts also while the directory is missing.
+  const std::string line = absl::StrCat("ReadWritePaths=\"-", path, "\"\n");
+  return absl::StrContains(*text, line) ? absl::OkStatus() : WriteUnitFile(file, *text + line);
 }
 
 }  // namespace openefs::cli

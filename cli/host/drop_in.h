@@ -12,4 +12,11 @@ namespace openefs::cli {
 absl::Status WriteDropIn(const HostOptions& options, const HostRole& role);
 absl::Status RemoveDropIn(const HostOptions& options, const HostRole& role);
 
+// FAILED_PRECONDITION: the units' sandbox hides the path, or a unit file cannot name it.
+absl::Status CheckUnitsCanSee(const std::string& path);
+
+// Lets a control node write there from its next start. Earlier directories stay, because their
+// backups have yet to expire.
+absl::Status AllowBackupDirectory(const HostRole& control, const std::string& path);
+
 }  // namespace openefs::cli

@@ -7,9 +7,13 @@
 #include "cli/host/addresses.h"
 #include "cli/host/start_roles.h"
 #include "cli/output/mount_line.h"
+#include "cli/output/notice.h"
 #include "common/name_cache.h"
 #include "common/text.h"
 #include "control/records/system_client.h"
+#include "control/records/typed_records.h"
+#include "control/status/front_end_list.h"
+#include "proto/efs_keys.h"
 #include "server/exports/host_addresses.h"
 #include "server/exports/standby_zones.h"
 
@@ -26,6 +30,11 @@ std::string InterfaceOfFrontEnd(const RoleConfig& config) {
   const std::string only = FindOwnAddress("").value_or("");
   return FindInterface(
       only.empty() ? FindOwnAddress(config.metadata_nodes.front().address).value_or("") : only);
+}
+
+void WarnIfUnreachable(const pb::FrontEndsResult& list, const pb::EfsNetwork::Subnet& subnet) {
+  const std::string why = control::WhyRangeIsUnreachable(list, subnet);
+  if (!why.empty()) PrintNotice("warning: " + why + " See `openefs cluster add-subnet --help`.");
 }
 
 }  // namespace
@@ -71,6 +80,28 @@ absl::Status ReportZonesWithoutHolder(metadata::MetadataClient& client,
         EscapeUnprintable(subnet.zone).c_str());
   }
   return absl::OkStatus();
+}
+
+void WarnOfUnreachableRange(const RoleConfig& front_end, const std::vector<SubnetConfig>& subnets) {
+  pb::FrontEndsResult list;
+  pb::FrontEnd& own = *list.add_front_ends();
+  own.set_az(front_end.az);
+  for (const std::string& network : nfs4::NetworksOf(front_end.mount_target_interface))
+    own.add_networks(network);
+  for (const SubnetConfig& range : subnets) {
+    pb::EfsNetwork::Subnet subnet;
+    subnet.set_zone(range.az);
+    subnet.set_cidr(range.cidr);
+    WarnIfUnreachable(list, subnet);
+  }
+}
+
+void WarnOfUnreachableRanges(metadata::MetadataClient& client) {
+  metadata::RecordStore records(&client);
+  const auto network = control::ReadTyped<pb::EfsNetwork>(records, efs_keys::Network());
+  if (!network.ok()) return;  // the command itself has succeeded, and status says it too
+  const auto list = control::ListRunningFrontEnds(std::make_shared<StopSignal>(), client);
+  for (const pb::EfsNetwork::Subnet& subnet : network->subnets()) WarnIfUnreachable(list, subnet);
 }
 
 }  // namespace openefs::cli

@@ -22,4 +22,9 @@ void ReportZonesWithoutFailover(const RoleConfig& front_end, const control::Netw
 absl::Status ReportZonesWithoutHolder(metadata::MetadataClient& client,
                                       const std::vector<control::ZoneSubnet>& subnets);
 
+// Both say on standard error which ranges are outside the network of their hosts: before this
+// host's front-end runs, and by those that run.
+void WarnOfUnreachableRange(const RoleConfig& front_end, const std::vector<SubnetConfig>& subnets);
+void WarnOfUnreachableRanges(metadata::MetadataClient& client);
+
 }  // namespace openefs::cli

@@ -47,6 +47,7 @@ absl::Status RegisterOwnLocation(metadata::RecordStore& records, const RoleConfi
   if (!is_private) location.set_address(HostPort(ToValidUtf8(*own), std::stoi(PortIn(listen))));
   boost::system::error_code nameless;
   location.set_machine(ToValidUtf8(boost::asio::ip::host_name(nameless)));
+  location.set_directory(config.data_dir);
   return control::RegisterNodeLocation(records, {config.role, node}, location);
 }
 

@@ -94,7 +94,7 @@ bool SystemdRuns() {
 
 // Starting does not wait for the roles: whoever asks looks whether they serve.
 absl::Status EnableUnits(const std::vector<std::string>& units) {
-  if (absl::Status read = Systemctl({"daemon-reload"}, {}); !read.ok()) return read;
+  if (absl::Status read = ReloadUnits(); !read.ok()) return read;
   (void)Systemctl({"reset-failed"}, units);  // restarts are counted anew
   std::vector<std::string> all = units;
   all.emplace_back(kTarget);
@@ -108,6 +108,8 @@ UnitState StateOf(const std::string& unit) {
   const bool stopped = said == "inactive" || said == "unknown" || said == "deactivating";
   return stopped ? UnitState::kStopped : UnitState::kFails;
 }
+
+absl::Status ReloadUnits() { return Systemctl({"daemon-reload"}, {}); }
 
 absl::Status StartUnit(const std::string& unit) { return Systemctl({"start"}, {unit}); }
 

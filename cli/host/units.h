@@ -17,6 +17,7 @@ enum class UnitState { kRuns, kStopped, kFails };  // stopped: by somebody who w
 UnitState StateOf(const std::string& unit);
 absl::Status RestartUnit(const std::string& unit);
 absl::Status StartUnit(const std::string& unit);
+absl::Status ReloadUnits();  // after a change of their files
 // Stop now, in an orderly way, and do not start again.
 absl::Status DisableUnits(const std::vector<std::string>& units);
 

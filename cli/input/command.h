@@ -9,6 +9,7 @@ class App;
 namespace openefs::cli {
 
 void AddDevCommand(CLI::App& app, int* exit_code);
+void AddNoticesCommands(CLI::App& app, int* exit_code);
 void AddMetadataCommand(CLI::App& app, int* exit_code);
 void AddDatanodeCommand(CLI::App& app, int* exit_code);
 void AddFrontendCommand(CLI::App& app, int* exit_code);

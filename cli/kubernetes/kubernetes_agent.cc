@@ -37,6 +37,7 @@
 #include "control/provisioning/bootstrap.h"
 #include "control/provisioning/first_file_system.h"
 #include "control/provisioning/host_access.h"
+#include "control/records/cluster_settings.h"
 #include "control/status/observer.h"
 #include "metadata/secrets/root_key_claim.h"
 
@@ -87,7 +88,7 @@ class PodAgent {
         client_(FollowMetadataMembers(AddressesOf(speaker_), speaker_.cluster_id, security,
                                       {.patience_ms = kAgentCallMs})) {
     control::ClusterObserver observer(client_.get(),
-                                      control::MetadataNodes(AddressesOf(speaker_), security),
+                                      control::MetadataNodes(client_->Addresses(), security),
                                       RemoteDataNodes(security), worker_.signal());
     worker_.Start("pod-agent", 0, [this, observer = std::move(observer)]() mutable {
       Round(observer);
@@ -139,6 +140,7 @@ class PodAgent {
     if (stored->config.joins) return EnrolPodDisks(options_.pod, speaker_, *client_);
     OPENEFS_RETURN_IF_ERROR(control::FormatCluster(*client_, speaker_.cluster_id));
     OPENEFS_RETURN_IF_ERROR(control::SetFirstFileSystemClosed(*client_, true));
+    OPENEFS_RETURN_IF_ERROR(control::SetDefaultsOfNewCluster(*client_));
     OPENEFS_RETURN_IF_ERROR(EnrolPodDisks(options_.pod, speaker_, *client_));
     OPENEFS_ASSIGN_OR_RETURN(const uint32_t hosts, ReadInitialHosts());
     metadata::RecordStore records(client_.get(), worker_.signal());

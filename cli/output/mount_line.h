@@ -6,7 +6,12 @@
 namespace openefs::cli {
 
 // With the options EFS recommends; `address` is an IP address. `tls`: by RFC 9289.
-std::string MountLine(const std::string& address, int port, bool tls = false);
+// It makes and uses /mnt/efs/`directory`, so it hides no disk that is mounted below /mnt.
+std::string MountLine(const std::string& address, int port, bool tls = false,
+                      const std::string& directory = "first");
+
+// A file system's name if that needs no quoting, or else its id. The console does the same.
+std::string MountDirectoryOf(const std::string& id, const std::string& name);
 
 // Whether a server that listens at it listens at all addresses of its machine. Clients there use
 // any of them.

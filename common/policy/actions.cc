@@ -53,6 +53,7 @@ constexpr const char* kActions[] = {
 };
 
 constexpr const char* kOpenefsActions[] = {"ClientTunnel",
+                                           "DescribeAccess",
                                            "DescribeActivity",
                                            "DescribeClients",
                                            "DescribeCluster",

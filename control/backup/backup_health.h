@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,7 @@ struct BackupHealth {
   Problem late;    // an unfinished backup has made no progress for an hour
   pb::BackupReport report;
   std::vector<pb::BackupStoreProbe> failed_probes;
+  std::set<uint64_t> store_volumes;        // of a directory, on the hosts of the control nodes
   std::vector<std::string> fenced_stores;  // ids
 };
 

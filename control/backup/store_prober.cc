@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
+#include "common/paths.h"
 #include "common/random.h"
 #include "common/return_if_error.h"
 #include "common/text.h"
@@ -100,9 +101,13 @@ std::optional<std::string> StoreProber::Attempt::Poll() {
 }
 
 void StoreProber::Start(Attempt& attempt, const pb::BackupStoreTrial& trial, bool writes) {
-  attempt = {
-      std::async(std::launch::async, TryStoreHere, trial, writes, root_key_, worker_.signal()),
-      ProberNowMs()};
+  const auto volume_id = std::make_shared<std::atomic<uint64_t>>(0);
+  const auto probe = [trial, writes, volume_id, root_key = root_key_, signal = worker_.signal()] {
+    const std::string& url = trial.store().location().url();
+    if (url.starts_with('/')) *volume_id = VolumeIdOf(url);  // this can hang too
+    return TryStoreHere(trial, writes, root_key, signal);
+  };
+  attempt = {std::async(std::launch::async, probe), ProberNowMs(), volume_id};
 }
 
 absl::Status StoreProber::FollowTrial(const metadata::Record& record) {
@@ -142,7 +147,10 @@ absl::Status StoreProber::FollowCurrentStore(const std::string& id) {
     store_revision_ = record.revision;
     Start(current_, trial, writes);
   }
-  if (const auto error = current_.Poll()) report_.set_error(*error);
+  if (const auto error = current_.Poll()) {
+    report_.set_error(*error);
+    report_.set_volume_id(*current_.volume_id);
+  }
   if (record.revision != store_revision_) report_.clear_error();  // it is about another location
   return absl::OkStatus();
 }

@@ -146,6 +146,7 @@ export class Api {
   frontEnds = () => this.#ask('GET', `${OWN}/front-ends`, {});
   clients = (id) => this.#ask('GET', `${OWN}/clients`, id ? { FileSystemId: id } : {});
   activity = (id) => this.#ask('GET', `${OWN}/activity`, { FileSystemId: id });
+  access = (id) => this.#ask('GET', `${OWN}/file-systems/${id}/access`, {});
   meter = (id) => this.#ask('GET', `${OWN}/file-systems/${id}/meter`, {});
 
   fileSystems = async () => (await this.#list('/file-systems', 'FileSystems', {})).all;

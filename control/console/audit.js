@@ -1,25 +1,39 @@
 // The audit log: who changed what, and who was refused.
-import { dateAndTime } from './format.js';
+import { dateAndTime, printable } from './format.js';
 import { useLive } from './live.js';
 import { Field, Problem, Section, State, Table } from './parts.js';
 import { html, useState } from './vendor/preact.js';
 
 const EVERY_MS = 30_000;
+const HIDDEN = 'HIDDEN_DUE_TO_SECURITY_REASONS';
 
 const resourcesOf = ({ Resources: resources, record }) =>
-  resources.map(({ ResourceName: id }, i) => [id, record.resources[i].name].join(' ')).join(', ');
+  resources.map(
+    ({ ResourceName: id }, i) =>
+      html`<div><span class="unbroken">${printable(id)}</span> ${printable(record.resources[i].name)}</div>`,
+  );
 
 function Result({ errorCode: code, errorMessage: message }) {
   return html`<span title=${message}><${State} tone=${code ? 'bad' : 'good'}>${code ?? 'ok'}<//></span>`;
 }
 
+// Secrets were replaced before the event was stored.
+function Event({ EventName: name, record }) {
+  const shown = ([key, value]) => {
+    const text = typeof value === 'string' ? value : JSON.stringify(value);
+    return html`<code>${printable(`${key}=${text === HIDDEN ? '(hidden)' : text}`)}</code>${' '}`;
+  };
+  return html`${printable(name)}
+    <div class="note arguments">${Object.entries(record.requestParameters ?? {}).map(shown)}</div>`;
+}
+
 const COLUMNS = [
-  ['Event', (event) => event.EventName],
+  ['Event', Event],
   ['Time', (event) => dateAndTime(event.EventTime)],
   ['User', (event) => event.Username ?? 'unidentified'],
   ['Account', ({ record }) => record.recipientAccountId ?? '–'],
   ['From', ({ record }) => record.sourceIPAddress],
-  ['Resources', (event) => resourcesOf(event) || '–'],
+  ['Resources', (event) => (event.Resources.length > 0 ? resourcesOf(event) : '–')],
   ['Result', ({ record }) => html`<${Result} ...${record} />`],
 ];
 
@@ -52,12 +66,14 @@ export function AuditLog({ api }) {
         />
       </form>
       <${Problem} error=${error} />
-      <${Table}
-        columns=${COLUMNS}
-        rows=${data?.Events.map((event) => ({ ...event, record: JSON.parse(event.CloudTrailEvent) }))}
-        keyOf=${(event) => event.EventId}
-        empty=${data?.NextToken ? 'None so far. Older events remain to be searched.' : 'No events.'}
-      />
+      <div class="whole-words">
+        <${Table}
+          columns=${COLUMNS}
+          rows=${data?.Events.map((event) => ({ ...event, record: JSON.parse(event.CloudTrailEvent) }))}
+          keyOf=${(event) => event.EventId}
+          empty=${data?.NextToken ? 'None so far. Older events remain to be searched.' : 'No events.'}
+        />
+      </div>
     <//>
   `;
 }

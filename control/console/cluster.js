@@ -1,5 +1,6 @@
 // The cluster itself: what is in each zone, and how far repair is.
 import { Activity } from './activity.js';
+import { Disks, Fill, pathOf, stateOf } from './disks.js';
 import { bytes, count, milliseconds, several } from './format.js';
 import { Verdict } from './health.js';
 import { Problem, State } from './parts.js';
@@ -10,12 +11,6 @@ function metadataState(node) {
   if (node.failure) return ['bad', node.failure];
   if (!node.formed) return ['busy', 'waits to be added'];
   return node.full ? ['bad', 'disk full'] : ['good', 'in service'];
-}
-
-function dataState(node) {
-  if (node.status !== 'up') return ['bad', node.status];
-  if (node.full) return ['bad', 'disk full'];
-  return node.draining ? ['busy', 'draining'] : ['good', 'up'];
 }
 
 const NFS_TONES = { serving: 'good', slow: 'busy', unknown: 'busy' };
@@ -60,15 +55,14 @@ function Zone({ zone, status, activity }) {
           ${leads(node.id) > 0 && `leads ${several(leads(node.id), 'group')}`}
         <//>`,
     );
-  const data = (status.data_nodes ?? [])
-    .filter(here)
-    .map(
-      (node) =>
-        html`<${Node} name="node ${node.id}" state=${dataState(node)} title=${node.address}>
-          ${several(node.places, 'slot')}${' '}
-          ${node.classes.length < 3 && `of ${node.classes.join('+')}`}
-        <//>`,
-    );
+  const data = (status.data_nodes ?? []).filter(here).flatMap((node) => {
+    const disk = status.disks?.find(({ role, id }) => role === 'datanode' && id === node.id);
+    if (!disk) return [];
+    const name = `${disk.host}:${pathOf(disk)}`;
+    return html`<${Node} name=${name} state=${stateOf(disk)} title="node ${node.id}, ${node.address}">
+      <${Fill} disk=${disk} /> ${node.classes.length < 3 && node.classes.join('+')}
+    <//>`;
+  });
   const frontEnds =
     activity.data?.frontEnds.filter((one) => one.AvailabilityZoneName === zone) ?? [];
   const serving = frontEnds.map(
@@ -113,19 +107,6 @@ function zonesOf(status, caller) {
     ...nodes.map((one) => one.az),
   ];
   return [...new Set(names)].filter(Boolean).sort();
-}
-
-function Storage({ status: { capacity, progress } }) {
-  const [used, free] = [bytes(capacity.used_bytes), bytes(capacity.free_bytes)];
-  return html`
-    <section aria-labelledby="storage">
-      <h2 id="storage">Storage</h2>
-      <div class="panel prose">
-        <p>Capacity: ${used} used, ${free} free of ${bytes(capacity.total_bytes)} (raw)</p>
-        ${progress.map((line) => html`<p>${line}</p>`)}
-      </div>
-    </section>
-  `;
 }
 
 function hostState(host) {
@@ -184,7 +165,7 @@ export function Cluster({ caller, cluster, activity }) {
               html`<${Zone} key=${zone} zone=${zone} status=${status} activity=${activity} />`,
           )}
         </div>
-        ${status.hosts && html`<${Storage} status=${status} /><${Hosts} hosts=${status.hosts} />`}
+        ${status.hosts && html`<${Disks} status=${status} /><${Hosts} hosts=${status.hosts} />`}
       `
     }
   `;

@@ -52,3 +52,9 @@ export function dateAndTime(seconds) {
 export function progress({ PercentDone: percent, SecondsLeft: seconds }) {
   return `${Math.floor(percent)}%${seconds ? `, ${duration(seconds)} left` : ''}`;
 }
+
+/** Control and bidirectional characters become escapes, as in the commands' output. */
+export function printable(text) {
+  const escape = (character) => `\\u${character.codePointAt(0).toString(16).padStart(4, '0')}`;
+  return typeof text === 'string' ? text.replace(/[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu, escape) : text;
+}

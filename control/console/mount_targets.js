@@ -1,5 +1,6 @@
 // The addresses of a file system, one in each zone, and the commands that mount them.
-import { efsCommand, nfsCommand } from './mount_commands.js';
+import { useLive } from './live.js';
+import { directoryOf, efsCommand, nfsCommand } from './mount_commands.js';
 import { Copyable, LifeCycle, Problem } from './parts.js';
 import { html, useEffect, useState } from './vendor/preact.js';
 
@@ -7,6 +8,7 @@ import { html, useEffect, useState } from './vendor/preact.js';
 export const awaitsAddresses = new Set();
 
 const NFS_PORT = 2049; // the only one that amazon-efs-utils knows
+const ACCESS_MS = 10_000;
 
 function Address({ zone, target, command, add }) {
   if (!target) {
@@ -102,14 +104,23 @@ function InheritedAccess({ inherited }) {
   return html`<p class="note">${sentences.join(' ')}</p>`;
 }
 
+function WhoCanMount({ api, id, targets }) {
+  const { data, error } = useLive(
+    () => api.access(id),
+    () => ACCESS_MS,
+    [api, id, targets.length],
+  );
+  return data && !error && html`<p>${data.Summary}</p>`;
+}
+
 export function MountTargets({ api, caller, fileSystem, targets, reload }) {
   const id = fileSystem.FileSystemId;
   const [client, setClient] = useState('nfs');
   const [error, setError] = useState(null);
   const command = (address) =>
     client === 'efs'
-      ? efsCommand(id, address)
-      : nfsCommand(address, caller.NfsPort, client === 'tls');
+      ? efsCommand(id, address, null, directoryOf(fileSystem))
+      : nfsCommand(address, caller.NfsPort, client === 'tls', directoryOf(fileSystem));
   const add = async (zones) => {
     setError(null);
     try {
@@ -145,6 +156,7 @@ export function MountTargets({ api, caller, fileSystem, targets, reload }) {
         <${Choice} chosen=${client} choose=${setClient} />
       </header>
       <${Problem} error=${error} />
+      <${WhoCanMount} api=${api} id=${id} targets=${targets} />
       <${InheritedAccess} inherited=${fileSystem.InheritedAccess} />
       <${EmptySourceGroups} targets=${targets} />
       ${

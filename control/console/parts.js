@@ -1,5 +1,5 @@
 // What several pages are made of.
-import { count } from './format.js';
+import { count, printable } from './format.js';
 import { html, useEffect, useLayoutEffect, useRef, useState } from './vendor/preact.js';
 
 // Every answer of the server draws a page anew, which takes too long with thousands of rows.
@@ -169,7 +169,7 @@ export function DialogButton({ label, about, dialog, ...properties }) {
 /** `columns` are pairs of a heading and a function of a row. The first column names the row. */
 export function NumberTable({ columns: [[title, nameOf], ...numbers], rows }) {
   const cells = (row) =>
-    numbers.map(([label, of]) => html`<td data-label=${label} class="number">${of(row)}</td>`);
+    numbers.map(([label, of]) => html`<td data-label=${label} class="number">${printable(of(row))}</td>`);
   return html`
     <table class="numbers">
       <thead>
@@ -179,7 +179,7 @@ export function NumberTable({ columns: [[title, nameOf], ...numbers], rows }) {
         </tr>
       </thead>
       <tbody>
-        ${rows.map((row) => html`<tr><th scope="row">${nameOf(row)}</th>${cells(row)}</tr>`)}
+        ${rows.map((row) => html`<tr><th scope="row">${printable(nameOf(row))}</th>${cells(row)}</tr>`)}
       </tbody>
     </table>
   `;
@@ -187,7 +187,7 @@ export function NumberTable({ columns: [[title, nameOf], ...numbers], rows }) {
 
 /** A button for a destructive action. Its children explain the consequences. */
 export function ConfirmButton({ label, about, ...properties }) {
-  const dialog = { dialog: FormDialog, title: `${label} ${about}?`, action: label, dangerous: true };
+  const dialog = { dialog: FormDialog, title: printable(`${label} ${about}?`), action: label, dangerous: true };
   return html`<${DialogButton} label=${label} about=${about} ...${dialog} ...${properties} />`;
 }
 
@@ -220,8 +220,8 @@ export function Table({ columns: [[title, nameOf], ...others], rows, keyOf, acti
   if (rows.length === 0) return html`<p class="note">${empty}</p>`;
   const line = (row) => html`
     <tr key=${keyOf(row)}>
-      <th scope="row">${nameOf(row)}</th>
-      ${others.map(([label, of]) => html`<td data-label=${label}>${of(row)}</td>`)}
+      <th scope="row">${printable(nameOf(row))}</th>
+      ${others.map(([label, of]) => html`<td data-label=${label}>${printable(of(row))}</td>`)}
       ${actions && html`<td><div class="actions">${actions(row)}</div></td>`}
     </tr>
   `;

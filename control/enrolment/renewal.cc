@@ -76,8 +76,12 @@ std::map<NodeId, std::string> PresentMembers(const calls::SecurityPtr& security,
 }
 
 CertificateRenewal::CertificateRenewal(std::string file, calls::SecurityPtr security,
-                                       std::map<NodeId, std::string> addresses)
-    : file_(std::move(file)), security_(std::move(security)), addresses_(std::move(addresses)) {
+                                       std::map<NodeId, std::string> addresses,
+                                       KnownAddresses known)
+    : file_(std::move(file)),
+      security_(std::move(security)),
+      known_(std::move(known)),
+      addresses_(std::move(addresses)) {
   worker_.StartEvery("cert-renewal", kLookMs, [this] { Run(); });
 }
 
@@ -89,6 +93,11 @@ bool CertificateRenewal::IsDue() const {
 }
 
 void CertificateRenewal::Run() {
+  if (known_) {
+    std::map<NodeId, std::string> followed = known_();
+    followed.merge(addresses_);
+    addresses_ = std::move(followed);
+  }
   addresses_ = PresentMembers(security_, addresses_, worker_.signal());
   if (!IsDue()) return;
   const absl::Status renewed = RenewCertificate(file_, security_, addresses_);

@@ -10,6 +10,7 @@
 #include "common/ids.h"
 #include "common/periodic_worker.h"
 #include "common/stop_signal.h"
+#include "control/nodes/metadata_nodes.h"
 
 namespace openefs::control {
 
@@ -29,7 +30,7 @@ class CertificateRenewal {
  public:
   // Looks from time to time, for as long as it lives.
   CertificateRenewal(std::string file, calls::SecurityPtr security,
-                     std::map<NodeId, std::string> addresses);
+                     std::map<NodeId, std::string> addresses, KnownAddresses known = nullptr);
 
  private:
   void Run();
@@ -38,6 +39,7 @@ class CertificateRenewal {
   // Constant.
   const std::string file_;
   const calls::SecurityPtr security_;
+  const KnownAddresses known_;  // may be null
 
   std::map<NodeId, std::string> addresses_;  // the constructor, then the thread
   PeriodicWorker worker_;                    // last: it uses the rest

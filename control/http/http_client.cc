@@ -1,7 +1,6 @@
 #include "control/http/http_client.h"
 
 #include <curl/curl.h>
-#include <unistd.h>
 
 #include <utility>
 
@@ -9,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
+#include "control/http/curl_options.h"
 
 namespace openefs::control {
 namespace {
@@ -23,24 +23,6 @@ long LookupAllowanceMs(const std::string& origin) {
   const bool is_address = host.starts_with('[') || host.starts_with("localhost") ||
                           host.find_first_not_of("0123456789.:") == std::string_view::npos;
   return is_address ? 0 : kNameLookupMs;
-}
-
-// Where distributions keep the certificates that they trust. A bundled libcurl knows only the place
-// of the system that built it.
-constexpr const char* kSystemTrustStores[] = {
-    "/etc/ssl/certs/ca-certificates.crt",                 // Debian, Ubuntu, Alpine, Arch
-    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // RHEL, Fedora, Amazon Linux
-    "/etc/pki/tls/certs/ca-bundle.crt",                   // their traditional name for it
-    "/etc/ssl/ca-bundle.pem",                             // SUSE
-    "/etc/ssl/cert.pem",                                  // OpenSSL's default
-};
-
-// Without any, the first is named, and libcurl's error says that it is missing.
-const char* FindSystemTrustStore() {
-  for (const char* path : kSystemTrustStores) {
-    if (::access(path, F_OK) == 0) return path;
-  }
-  return kSystemTrustStores[0];
 }
 
 struct ResponseBody {
@@ -59,10 +41,6 @@ size_t TakeBytes(const char* bytes, size_t, size_t count, void* answer) {
   if (body.bytes.size() + count > body.max_bytes) return 0;
   body.bytes.append(bytes, count);
   return count;
-}
-
-int IsStopped(void* signal, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-  return static_cast<StopSignal*>(signal)->Stopped() ? 1 : 0;
 }
 
 Fields FieldsOf(const HttpRequest& request) {
@@ -106,24 +84,13 @@ absl::StatusOr<HttpResponse> HttpClient::Send(const std::string& origin,
     curl_easy_setopt(curl_, CURLOPT_POSTFIELDSIZE, static_cast<long>(request.body.size()));
     curl_easy_setopt(curl_, CURLOPT_POSTFIELDS, request.body.data());
   }
-  if (options_.ca_pem.empty()) {
-    curl_easy_setopt(curl_, CURLOPT_CAINFO,
-                     authorities_.empty() ? FindSystemTrustStore() : authorities_.c_str());
-  } else {
-    std::string pem = options_.ca_pem;
-    curl_blob blob{pem.data(), pem.size(), CURL_BLOB_COPY};
-    curl_easy_setopt(curl_, CURLOPT_CAINFO_BLOB, &blob);
-    curl_easy_setopt(curl_, CURLOPT_CAPATH, nullptr);
-  }
-  curl_easy_setopt(curl_, CURLOPT_NOSIGNAL, 1L);
+  SetTrustedAuthorities(curl_, authorities_, options_.ca_pem);
   curl_easy_setopt(curl_, CURLOPT_CONNECTTIMEOUT_MS, kConnectMs + lookup_ms);
   curl_easy_setopt(curl_, CURLOPT_TIMEOUT_MS, static_cast<long>(options_.timeout_ms) + lookup_ms);
   curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_LIMIT, 1L);
   curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_TIME, static_cast<long>(options_.stall_timeout_s));
   curl_easy_setopt(curl_, CURLOPT_BUFFERSIZE, 256L << 10);
-  curl_easy_setopt(curl_, CURLOPT_NOPROGRESS, 0L);
-  curl_easy_setopt(curl_, CURLOPT_XFERINFOFUNCTION, &IsStopped);
-  curl_easy_setopt(curl_, CURLOPT_XFERINFODATA, signal_.get());
+  EndTransferOnStop(curl_, signal_.get());
   curl_easy_setopt(curl_, CURLOPT_WRITEFUNCTION, &TakeBytes);
   curl_easy_setopt(curl_, CURLOPT_WRITEDATA, &body);
   curl_easy_setopt(curl_, CURLOPT_ERRORBUFFER, error);

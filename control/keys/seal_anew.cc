@@ -18,6 +18,7 @@
 #include "metadata/secrets/backup_store_record.h"
 #include "metadata/secrets/cluster_authority.h"
 #include "metadata/secrets/master_key.h"
+#include "metadata/secrets/notice_settings_record.h"
 #include "metadata/secrets/root_key_claim.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
@@ -95,6 +96,10 @@ absl::StatusOr<RoundEnd> SealAnewJob::RunRound(JobContext& context) {
       SealAllAnew<pb::BackupStore>(context, records, *root_key_, metadata::kBackupStores);
   if (!stores.ok()) return stores.status();
   if (!*stores) return RoundEnd::kMore;
+  const auto notices = SealAllAnew<pb::SealedNoticeSettings>(context, records, *root_key_,
+                                                             metadata::kNoticeSettingsKey);
+  if (!notices.ok()) return notices.status();
+  if (!*notices) return RoundEnd::kMore;
   if (newest == proofs->value) return RoundEnd::kIdle;
   const auto changed = records.Change(metadata::RecordChange().Replace(*proofs, newest));
   if (!changed.ok()) return changed.status();

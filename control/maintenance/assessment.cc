@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
+#include "control/nodes/quorum.h"
 #include "control/placement/fragment_places.h"
 #include "control/records/typed_records.h"
 #include "control/status/front_end_list.h"
@@ -21,8 +22,6 @@
 namespace openefs::control {
 namespace {
 
-// A group that depends on a voter further behind would commit nothing until it has caught up.
-constexpr uint64_t kMostVoterLag = 4'096;
 // In a sentence. The assessment itself lists them all.
 constexpr size_t kMostNamedFileSystems = 10;
 
@@ -87,48 +86,15 @@ class Assessor {
 
  private:
   using Access = MaintenanceAssessment::Access;
-  using View = pb::MetadataNodeStatus::Group;
-  using Voters = google::protobuf::RepeatedField<uint32_t>;
 
   void Block(std::string why) { result_.blockers.push_back(std::move(why)); }
   void Warn(std::string what) { result_.warnings.push_back(std::move(what)); }
 
-  bool CanVote(const View& leader, NodeId id) const {
-    const auto node = seen_.metadata_nodes.find(id);
-    if (node == seen_.metadata_nodes.end() || metadata::HasMetadataNode(away_, id)) return false;
-    if (!node->second.failure().empty() || !node->second.sick_disk().empty()) return false;
-    const auto match = leader.match_index().find(id);
-    const bool lags = match != leader.match_index().end() &&
-                      match->second + kMostVoterLag < leader.commit_index();
-    if (lags || absl::c_linear_search(leader.need_snapshot(), id)) return false;
-    return absl::c_any_of(node->second.groups(), [&](const View& replica) {
-      return replica.group() == leader.group() && replica.rebuild().empty();
-    });
-  }
-
-  bool IsConnected(NodeId from, NodeId to) const {
-    return from == to ||
-           absl::c_any_of(seen_.metadata_nodes.at(from).peers(), [&](const auto& peer) {
-             return peer.node_id() == to && peer.connected();
-           });
-  }
-
-  // Some remaining voter must reach a majority, or none could be elected.
-  bool KeepsQuorum(const View& leader, const Voters& voters) const {
-    const auto is_on_host = [&](NodeId id) {
-      return absl::c_linear_search(window_.metadata_nodes(), id);
-    };
-    if (absl::c_none_of(voters, is_on_host)) return true;
-    return absl::c_any_of(voters, [&](NodeId candidate) {
-      const auto follows = [&](NodeId id) {
-        return CanVote(leader, id) && IsConnected(candidate, id);
-      };
-      return CanVote(leader, candidate) && 2 * absl::c_count_if(voters, follows) > voters.size();
-    });
-  }
-
   void CheckQuorums() {
     if (window_.metadata_nodes().empty()) return;
+    Departure departure{{window_.metadata_nodes().begin(), window_.metadata_nodes().end()}};
+    for (const MaintenanceWindow& other : seen_.maintenance.windows())
+      departure.absent.insert(other.metadata_nodes().begin(), other.metadata_nodes().end());
     std::set<GroupId> leaderless;
     std::set<GroupId> stopped;
     bool has_only_voter = false;
@@ -136,8 +102,8 @@ class Assessor {
       const auto found = seen_.leaders.find(id);
       if (found == seen_.leaders.end()) {
         leaderless.insert(id);
-      } else if (!KeepsQuorum(found->second, found->second.voters()) ||
-                 !KeepsQuorum(found->second, found->second.voters_outgoing())) {
+      } else if (ForeseeQuorum(seen_.metadata_nodes, found->second, departure).state !=
+                 QuorumState::kKept) {
         stopped.insert(id);
         has_only_voter |= found->second.voters_size() == 1;
       }

@@ -1,56 +1,43 @@
 #include "control/membership/loss_check.h"
 
-#include <set>
-
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "control/nodes/quorum.h"
 #include "control/placement/fragment_places.h"
 #include "datastore/codes/code_table.h"
 
 namespace openefs::control {
-namespace {
-
-absl::Status CheckQuorumOf(GroupId group, const google::protobuf::RepeatedField<uint32_t>& voters,
-                           const std::set<NodeId>& healthy, const calls::NodeNames& lost) {
-  const auto is_lost = [&](NodeId node) { return lost.contains({Role::kMetadata, node}); };
-  const auto remains = [&](NodeId node) { return healthy.contains(node) && !is_lost(node); };
-  const auto remaining = absl::c_count_if(voters, remains);
-  if (absl::c_none_of(voters, is_lost) || 2 * remaining > voters.size()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "metadata group ", group, " would have no quorum, with ", remaining, " healthy replicas of ",
-      voters.size(), ": bring its other nodes back first, or see `openefs cluster recover`"));
-}
-
-}  // namespace
 
 absl::Status CheckQuorumsWithout(const std::map<NodeId, pb::MetadataNodeStatus>& answers,
-                                 const pb::ClusterState& state, const calls::NodeNames& lost) {
-  std::map<GroupId, const pb::MetadataNodeStatus::Group*> newest;
-  std::map<GroupId, std::set<NodeId>> healthy;
-  for (const auto& [node, status] : answers) {
-    for (const auto& replica : status.groups()) {
-      if (!status.failure().empty() || !replica.rebuild().empty()) continue;
-      healthy[replica.group()].insert(node);
-      auto& view = newest[replica.group()];
-      if (view == nullptr || view->commit_index() < replica.commit_index()) view = &replica;
-    }
+                                 const pb::ClusterState& state, const calls::NodeNames& lost,
+                                 std::string* interruption) {
+  Departure departure;
+  for (const calls::NodeName& node : lost) {
+    if (node.first == Role::kMetadata) departure.nodes.insert(node.second);
   }
-  absl::Status verdict;
-  for (const auto& [group, view] : newest) {
-    verdict.Update(CheckQuorumOf(group, view->voters(), healthy[group], lost));
-    verdict.Update(CheckQuorumOf(group, view->voters_outgoing(), healthy[group], lost));
-  }
-  for (const pb::MetadataGroup& group : state.metadata_groups()) {
+  std::map<GroupId, QuorumOutlook> outlooks = ForeseeQuorums(answers, departure);
+  if (!outlooks.contains(kSystemGroup) || !outlooks.contains(kFirstNamespaceGroup))
+    return absl::FailedPreconditionError("no healthy replica of metadata group 0 or 1 answers");
+  for (const pb::MetadataGroup& record : state.metadata_groups()) {
     // A group that was never ready holds nothing.
-    if (newest.contains(group.id()) || !group.ready()) continue;
-    verdict.Update(CheckQuorumOf(group.id(), group.nodes(), {}, lost));
-    verdict.Update(CheckQuorumOf(group.id(), group.leaving(), {}, lost));
+    if (outlooks.contains(record.id()) || !record.ready()) continue;
+    pb::MetadataNodeStatus::Group view;
+    view.set_group(record.id());
+    *view.mutable_voters() = record.nodes();
+    *view.mutable_voters_outgoing() = record.leaving();
+    outlooks[record.id()] = ForeseeQuorum(answers, view, departure);
   }
-  if (!newest.contains(kSystemGroup) || !newest.contains(kFirstNamespaceGroup)) {
-    verdict.Update(
-        absl::FailedPreconditionError("no healthy replica of metadata group 0 or 1 answers"));
+  for (const auto& [group, outlook] : outlooks) {
+    if (outlook.state == QuorumState::kKept) continue;
+    const std::string text = absl::StrCat("metadata group ", group, " would have no quorum",
+                                          outlook.cause.empty() ? "" : " while ", outlook.cause);
+    if (outlook.state == QuorumState::kLost) {
+      return absl::FailedPreconditionError(
+          text + ": bring its other nodes back first, or see `openefs cluster recover`");
+    }
+    if (interruption != nullptr) *interruption = text;
   }
-  return verdict;
+  return absl::OkStatus();
 }
 
 absl::Status CheckReadableWithout(const pb::ClusterMap& map, const calls::NodeNames& lost,

@@ -97,6 +97,24 @@ MetadataNodes::MetadataNodes(const std::map<NodeId, std::string>& addresses,
   for (const auto& [node, address] : addresses) Know(node, address);
 }
 
+MetadataNodes::MetadataNodes(KnownAddresses known, std::shared_ptr<const calls::Security> security)
+    : security_(std::move(security)), known_(std::move(known)) {
+  AdoptKnownAddresses();
+}
+
+// Returns whether any was new.
+bool MetadataNodes::AdoptKnownAddresses() {
+  if (!known_) return false;
+  bool is_any_new = false;
+  for (const auto& [node, address] : known_()) {
+    if (addresses_.contains(node) && addresses_.at(node) == address) continue;
+    Know(node, address);
+    generations_.erase(node);  // the members correct it if it is the older address
+    is_any_new = true;
+  }
+  return is_any_new;
+}
+
 void MetadataNodes::Know(NodeId node, const std::string& address) {
   addresses_[node] = address;
   channels_[node] = calls::MakeChannel(address, nullptr, {security_, Role::kMetadata, node});
@@ -109,6 +127,7 @@ calls::Channel* MetadataNodes::ChannelTo(NodeId node) const {
 
 void MetadataNodes::Refresh(const std::shared_ptr<StopSignal>& signal) {
   RefreshWithin(kAskMs, signal);
+  if (!Serve() && AdoptKnownAddresses()) RefreshWithin(kAskMs, signal);
 }
 
 void MetadataNodes::RefreshWithin(int64_t timeout_ms, const std::shared_ptr<StopSignal>& signal) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include <functional>
 #include <set>
 #include "absl/status/statusor.h"
 #include "common/ids.h"
@@ -33,6 +34,9 @@ struct GroupViews : std::map<GroupId, pb::MetadataNodeStatus::Group> {
   void operator[](GroupId) = delete;
 };
 
+// The addresses of the members, by another way of following them. Any thread.
+using KnownAddresses = std::function<std::map<NodeId, std::string>()>;
+
 // One thread.
 class MetadataNodes {
  public:
@@ -40,6 +44,9 @@ class MetadataNodes {
   // clear.
   explicit MetadataNodes(const std::map<NodeId, std::string>& addresses,
                          std::shared_ptr<const calls::Security> security = nullptr);
+  // For an owner that lives long. Between two refreshes, the members may change so much that none
+  // of the earlier ones answers.
+  MetadataNodes(KnownAddresses known, std::shared_ptr<const calls::Security> security);
 
   // Asks every node, also those that the others name; forgets what was known before. Takes two
   // seconds if some do not answer, and four if such were named by others. Ends early, with fewer
@@ -84,8 +91,10 @@ class MetadataNodes {
   void LearnAddresses(const pb::MetadataNodeStatus& status);
   std::set<NodeId> FollowMoves();
   void ForgetRemoved();
+  bool AdoptKnownAddresses();
 
   std::shared_ptr<const calls::Security> security_;
+  KnownAddresses known_;  // may be null
   std::string cluster_id_;
   std::map<NodeId, std::string> addresses_;
   std::map<NodeId, uint64_t> generations_;  // of the addresses of nodes that have moved

@@ -5,18 +5,9 @@
 
 namespace openefs::control {
 
-absl::Status CheckReplicasServe(const MetadataNodes& nodes) {
-  const auto views = nodes.LeadersViews();
-  if (views.size() != nodes.Groups().size()) {
-    return absl::FailedPreconditionError("a group of metadata replicas has no leader");
-  }
-  for (const auto& [id, group] : views) {
-    for (const NodeId voter : group.voters()) {
-      const auto status = nodes.nodes().find(voter);
-      if (status != nodes.nodes().end() && status->second.failure().empty()) continue;
-      return absl::FailedPreconditionError(
-          absl::StrCat("metadata node ", voter, " is not in service"));
-    }
+absl::Status CheckReplicaMayRestart(const MetadataAnswers& answers, NodeId node) {
+  for (const auto& [group, outlook] : ForeseeQuorums(answers, {{node}})) {
+    if (!outlook.cause.empty()) return NoQuorumWithout(node, outlook);
   }
   return absl::OkStatus();
 }
@@ -30,26 +21,15 @@ absl::Status CheckDataNodesAreUp(const pb::ClusterMap& map, const char* advice, 
   return absl::OkStatus();
 }
 
-absl::Status CheckReplicaMayLeave(const MetadataNodes& nodes, NodeId node) {
-  for (const auto& [id, group] : nodes.LeadersViews()) {
-    int others = 0;
-    int answer = 0;
-    for (const NodeId voter : group.voters()) {
-      if (voter == node) continue;
-      ++others;
-      answer += nodes.nodes().contains(voter) ? 1 : 0;
-    }
-    if (others == 0) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("node ", node,
-                       " is the only metadata replica, and with it the whole cluster: `systemctl "
-                       "disable --now openefs.target` stops its host"));
-    }
-    if (answer * 2 <= others) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          "only ", answer, " of the ", others, " other metadata replicas answer: without node ",
-          node, " there is no majority"));
-    }
+absl::Status CheckReplicaMayLeave(const MetadataAnswers& answers, NodeId node) {
+  for (const auto& [group, outlook] :
+       ForeseeQuorums(answers, {.nodes = {node}, .gives_up_votes = true})) {
+    if (outlook.state == QuorumState::kKept) continue;
+    if (!outlook.cause.empty()) return NoQuorumWithout(node, outlook);
+    return absl::FailedPreconditionError(
+        absl::StrCat("node ", node,
+                     " is the only metadata replica, and with it the whole cluster: `systemctl "
+                     "disable --now openefs.target` stops its host"));
   }
   return absl::OkStatus();
 }

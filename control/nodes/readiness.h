@@ -3,19 +3,20 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "control/nodes/metadata_nodes.h"
+#include "control/nodes/quorum.h"
 #include "proto/cluster.pb.h"
 
 namespace openefs::control {
 
-// Before a role is restarted: every group has a leader, and all its voters serve.
-absl::Status CheckReplicasServe(const MetadataNodes& nodes);
-// The same for data nodes, but for `except`. `advice` ends the line.
+// Before a metadata node is restarted. A group of fewer than three voters has to wait for that in
+// any case, so it forbids nothing.
+absl::Status CheckReplicaMayRestart(const MetadataAnswers& answers, NodeId node);
+// No data node is down, but for `except`. `advice` ends the line.
 absl::Status CheckDataNodesAreUp(const pb::ClusterMap& map, const char* advice = "",
                                  NodeId except = 0);
 
-// Before a metadata node that works is removed: every group has a majority of others that answers.
-absl::Status CheckReplicaMayLeave(const MetadataNodes& nodes, NodeId node);
+// Before a metadata node that works is removed.
+absl::Status CheckReplicaMayLeave(const MetadataAnswers& answers, NodeId node);
 
 // Before a data node's disk is changed: what is on it is whole without it.
 absl::Status CheckDiskMayGo(const pb::ClusterMap& map, NodeId node);

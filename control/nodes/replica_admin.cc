@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
 #include "common/calls/channel.h"
 #include "common/return_if_error.h"
+#include "control/nodes/quorum.h"
 #include "metadata/contract/features.h"
 
 namespace openefs::control {
@@ -44,14 +44,6 @@ std::string Missing(const pb::MetadataNodeStatus::Group& group, NodeId node, Nod
   if (group.voters_outgoing_size() > 0) return "the change of voters is in progress";
   if (Has(group.voters(), replaced)) return absl::StrCat("node ", replaced, " is still a voter");
   return group.configuration_committed() ? "" : "the change is not committed yet";
-}
-
-bool IsSound(const MetadataNodes& all, NodeId node, GroupId group) {
-  const auto status = all.nodes().find(node);
-  if (status == all.nodes().end() || !status->second.failure().empty()) return false;
-  return absl::c_any_of(status->second.groups(), [group](const auto& own) {
-    return own.group() == group && own.rebuild().empty();
-  });
 }
 
 // What is still missing until `node` is no member: "" nothing.
@@ -253,25 +245,12 @@ absl::Status ReplicaAdmin::AddObserver(NodeId node, const std::string& address) 
   return AskToAdd({kSystemGroup}, address, add);
 }
 
-// A removed node is refused by all others, also in a group that still counts on its vote. Every
-// replica's view counts, because a group without a majority has no leader.
+// A removed node is refused by all others, also in a group that still counts on its vote. Removing
+// one that is down already interrupts nothing.
 absl::Status ReplicaAdmin::CheckMajoritiesWithout(NodeId node) const {
-  const auto views = LeadersViews();
-  for (const auto& [id, status] : nodes()) {
-    for (const auto& own : status.groups()) {
-      const auto& group = views.contains(own.group()) ? views.at(own.group()) : own;
-      const auto stays = [&](NodeId voter) {
-        return voter != node && IsSound(*this, voter, group.group());
-      };
-      for (const auto* voters : {&group.voters(), &group.voters_outgoing()}) {
-        const bool needed =
-            Has(*voters, node) && 2 * absl::c_count_if(*voters, stays) <= voters->size();
-        if (!needed || !IsPlacedGroup(group.group())) continue;
-        return absl::FailedPreconditionError(
-            absl::StrCat("without node ", node, " group ", group.group(),
-                         " has no majority that answers: bring its other nodes back first"));
-      }
-    }
+  const QuorumState tolerated = IsHeard(node) ? QuorumState::kKept : QuorumState::kInterrupted;
+  for (const auto& [group, outlook] : ForeseeQuorums(nodes(), {{node}})) {
+    if (IsPlacedGroup(group) && outlook.state > tolerated) return NoQuorumWithout(node, outlook);
   }
   return absl::OkStatus();
 }

@@ -27,6 +27,8 @@ class ReplicaAdmin : public MetadataNodes {
   ReplicaAdmin(const std::map<NodeId, std::string>& addresses, calls::SecurityPtr security,
                Tell tell = nullptr,
                std::shared_ptr<StopSignal> signal = std::make_shared<StopSignal>());
+  ReplicaAdmin(MetadataNodes nodes, std::shared_ptr<StopSignal> signal)
+      : MetadataNodes(std::move(nodes)), signal_(std::move(signal)) {}
 
   // Asks everybody, and waits for slow nodes. UNAVAILABLE: none that is in service answers.
   absl::Status Find();
@@ -61,7 +63,7 @@ class ReplicaAdmin : public MetadataNodes {
   // zone takes the place of a voter. Its placed groups are better moved before: groups/draining.h.
   absl::Status Remove(NodeId node);
 
-  // FAILED_PRECONDITION: without the node a placed group would have no majority that answers.
+  // FAILED_PRECONDITION: without the node a placed group would have no quorum.
   absl::Status CheckMajoritiesWithout(NodeId node) const;
   // Waits for a moment, and then until the node is in none of the groups.
   absl::Status AwaitWithout(const std::vector<GroupId>& groups, NodeId node);

@@ -1,7 +1,10 @@
 #include "control/provisioning/host_access.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "common/policy/arn.h"
 #include "common/policy/context.h"
@@ -33,6 +36,47 @@ bool AdmitsAnonymousRoot(const pb::AccessRules::Policy& attached) {
       .root;
 }
 
+// By key. Those that are missing or damaged are left out: front-ends admit nobody then.
+template <typename Message>
+std::map<std::string, Message> LookUpRecords(Draft& draft, const std::set<std::string>& keys) {
+  std::map<std::string, Message> found;
+  if (keys.empty()) return found;
+  for (const metadata::Record& record : draft.Look({keys.begin(), keys.end()})) {
+    if (Message message; record.revision != 0 && message.ParseFromString(record.value))
+      found[record.key] = std::move(message);
+  }
+  return found;
+}
+
+void AddOpenFileSystems(Draft& draft, const std::vector<pb::EfsMountTarget>& targets,
+                        const pb::EfsNetwork& network, std::set<std::string>& open) {
+  std::set<std::string> group_keys, file_system_keys;
+  for (const pb::EfsMountTarget& target : targets) {
+    file_system_keys.insert(efs_keys::FileSystem(target.account(), target.file_system()));
+    for (const std::string& id : target.security_groups())
+      group_keys.insert(efs_keys::SecurityGroup(target.account(), id));
+  }
+  auto groups = LookUpRecords<pb::EfsSecurityGroup>(draft, group_keys);
+  auto file_systems = LookUpRecords<pb::EfsFileSystem>(draft, file_system_keys);
+  const auto admits_all = [&](const pb::EfsSecurityGroup::Rule& rule) {
+    return metadata::CoversNfs(rule, static_cast<uint16_t>(network.nfs_port())) &&
+           std::ranges::count(rule.cidrs(), "0.0.0.0/0") > 0;
+  };
+  for (const pb::EfsMountTarget& target : targets) {
+    const auto is_open = [&](const std::string& id) {
+      return std::ranges::any_of(groups[efs_keys::SecurityGroup(target.account(), id)].ingress(),
+                                 admits_all);
+    };
+    const auto& fs = file_systems[efs_keys::FileSystem(target.account(), target.file_system())];
+    if (fs.id().empty() || std::ranges::none_of(target.security_groups(), is_open)) continue;
+    if (metadata::InheritsClients(fs, target) && !fs.inherited_access().rules().any_client())
+      continue;
+    if (open.size() < kMostOpenFileSystems &&
+        std::ranges::all_of(PolicyRulesOf(fs, network.region()).policies(), AdmitsAnonymousRoot))
+      open.insert(fs.id());
+  }
+}
+
 }  // namespace
 
 absl::Status SetFirstFileSystemClosed(metadata::MetadataClient& client, bool closed) {
@@ -59,6 +103,29 @@ absl::StatusOr<std::string> FindOpenFirstFileSystem(metadata::RecordStore& recor
   if (absl::IsDataLoss(draft.status())) return "";  // front-ends admit nobody then
   OPENEFS_RETURN_IF_ERROR(draft.status());
   return is_open ? first->id() : "";
+}
+
+absl::StatusOr<std::set<std::string>> FindOpenFileSystems(metadata::RecordStore& records,
+                                                          const pb::EfsNetwork& network) {
+  constexpr uint32_t kTargetsPerPage = 50;
+  constexpr int kMostPages = 20;
+  Draft draft(records, /*again=*/false);
+  std::set<std::string> open;
+  std::string after;
+  for (int i = 0; i < kMostPages && open.size() < kMostOpenFileSystems; ++i) {
+    const auto page = draft.List(efs_keys::AllMountTargets(), after, kTargetsPerPage);
+    std::vector<pb::EfsMountTarget> targets;
+    for (const metadata::Record& record : page.records) {
+      after = record.key;
+      pb::EfsMountTarget target;
+      if (target.ParseFromString(record.value) && target.access_point().empty())
+        targets.push_back(std::move(target));
+    }
+    AddOpenFileSystems(draft, targets, network, open);
+    if (page.end) break;
+  }
+  OPENEFS_RETURN_IF_ERROR(draft.status());
+  return open;
 }
 
 }  // namespace openefs::control

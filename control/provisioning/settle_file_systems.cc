@@ -19,6 +19,7 @@
 #include "control/records/system_client.h"
 #include "control/records/typed_records.h"
 #include "control/resources/file_system_count.h"
+#include "control/resources/security_groups.h"
 #include "control/scheduler/job.h"
 #include "control/scheduler/stopped_jobs.h"
 #include "metadata/client/record_store.h"
@@ -122,6 +123,9 @@ absl::StatusOr<bool> Delete(JobContext& context, metadata::RecordStore& records,
     draft.Remove(key);
     draft.Remove(efs_keys::KeyChange(file_system.id()));
     draft.Remove(efs_keys::CreationToken(file_system.account(), file_system.creation_token()));
+    const std::string own_group = OwnSecurityGroupId(file_system.id());
+    if (const auto group = FindSecurityGroup(draft, file_system.account(), own_group))
+      RemoveUnusedSecurityGroup(draft, *group);
     ChangeFileSystemCount(draft, file_system.account(), -1, file_system.shards());
     return true;
   });

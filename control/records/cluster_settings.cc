@@ -12,14 +12,21 @@
 namespace openefs::control {
 namespace {
 
-absl::Status StoreModeLimits(metadata::MetadataClient& client, bool by_default, bool never) {
+absl::Status ChangeSettings(metadata::MetadataClient& client,
+                            absl::FunctionRef<void(pb::EfsSettings&)> change) {
   metadata::RecordStore records(&client);
   return Decide(records, [&](Draft& draft) {
     auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings()).value_or(pb::EfsSettings());
-    settings.set_throughput_limits(by_default);
-    settings.set_no_mode_limits(never);
+    change(settings);
     draft.Put(efs_keys::Settings(), settings);
     return true;
+  });
+}
+
+absl::Status StoreModeLimits(metadata::MetadataClient& client, bool by_default, bool never) {
+  return ChangeSettings(client, [&](pb::EfsSettings& settings) {
+    settings.set_throughput_limits(by_default);
+    settings.set_no_mode_limits(never);
   });
 }
 
@@ -48,24 +55,23 @@ absl::Status SetFileSystemsPerAccount(metadata::MetadataClient& client, uint32_t
                            HasFeatureVersion(client, metadata::kRulesVolumes));
   if (!is_upgraded)
     return absl::FailedPreconditionError("this setting needs `openefs cluster upgrade` first");
-  metadata::RecordStore records(&client);
-  return Decide(records, [&](Draft& draft) {
-    auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings()).value_or(pb::EfsSettings());
-    settings.set_file_systems_per_account(count);
-    draft.Put(efs_keys::Settings(), settings);
-    return true;
-  });
+  return ChangeSettings(client,
+                        [&](auto& settings) { settings.set_file_systems_per_account(count); });
 }
 
 // Also before the upgrade is finalized, so that packing need never begin.
 absl::Status SetPackAfter(metadata::MetadataClient& client, uint64_t seconds) {
-  metadata::RecordStore records(&client);
-  return Decide(records, [&](Draft& draft) {
-    auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings()).value_or(pb::EfsSettings());
-    settings.set_pack_after_s(seconds);
-    draft.Put(efs_keys::Settings(), settings);
-    return true;
-  });
+  return ChangeSettings(client, [&](auto& settings) { settings.set_pack_after_s(seconds); });
+}
+
+absl::Status SetDfShowsUsableSpace(metadata::MetadataClient& client, bool shows) {
+  return ChangeSettings(client, [&](auto& settings) { settings.set_df_usable_space(shows); });
+}
+
+absl::Status SetDefaultsOfNewCluster(metadata::MetadataClient& client) {
+  OPENEFS_ASSIGN_OR_RETURN(const metadata::Record first,
+                           metadata::RecordStore(&client).Read(efs_keys::FirstFileSystem()));
+  return first.revision != 0 ? absl::OkStatus() : SetDfShowsUsableSpace(client, true);
 }
 
 }  // namespace openefs::control

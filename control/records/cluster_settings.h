@@ -24,4 +24,10 @@ absl::Status SetFileSystemsPerAccount(metadata::MetadataClient& client, uint32_t
 // For how long a small file must be unused before it is packed. 0: none is packed.
 absl::Status SetPackAfter(metadata::MetadataClient& client, uint64_t seconds);
 
+// Whether `df` shows how much fits on the disks, or EFS's 8 EiB.
+absl::Status SetDfShowsUsableSpace(metadata::MetadataClient& client, bool shows);
+
+// Those that differ from an upgraded cluster's. It does nothing once there is a first file system.
+absl::Status SetDefaultsOfNewCluster(metadata::MetadataClient& client);
+
 }  // namespace openefs::control

@@ -34,15 +34,23 @@ absl::Status CheckSubnetFits(const std::vector<ZoneSubnet>& existing, const Zone
   return absl::OkStatus();
 }
 
-void AppendSubnetOnce(const Subnet& subnet, pb::EfsNetwork* record) {
-  for (const pb::EfsNetwork::Subnet& other : record->subnets()) {
-    if (other.zone() == subnet.zone) return;
+pb::EfsNetwork::Subnet& SubnetRecordIn(pb::EfsNetwork& record, const std::string& zone) {
+  for (pb::EfsNetwork::Subnet& subnet : *record.mutable_subnets()) {
+    if (subnet.zone() == zone) return subnet;
   }
-  pb::EfsNetwork::Subnet* appended = record->add_subnets();
-  appended->set_id(subnet.id);
-  appended->set_zone(subnet.zone);
-  appended->set_zone_id(subnet.zone_id);
-  appended->set_cidr(subnet.cidr);
+  return *record.add_subnets();
+}
+
+void SetRange(const Subnet& subnet, bool is_routed, pb::EfsNetwork::Subnet& record) {
+  const bool is_same = record.cidr() == subnet.cidr;
+  if (!is_same && !record.cidr().empty() &&
+      std::ranges::count(record.replaced_cidrs(), record.cidr()) == 0)
+    record.add_replaced_cidrs(record.cidr());
+  record.set_routed(is_routed || (is_same && record.routed()));
+  record.set_id(subnet.id);
+  record.set_zone(subnet.zone);
+  record.set_zone_id(subnet.zone_id);
+  record.set_cidr(subnet.cidr);
 }
 
 }  // namespace
@@ -57,7 +65,7 @@ absl::Status CheckNewSubnets(std::vector<ZoneSubnet> existing,
 }
 
 absl::Status AddSubnets(metadata::RecordStore& records, const std::string& cluster_id,
-                        const std::vector<ZoneSubnet>& subnets) {
+                        const std::vector<ZoneSubnet>& subnets, SubnetChange change) {
   if (absl::Status exists = ReadNetwork(records).status(); !exists.ok()) return exists;
   absl::Status valid;
   const absl::Status decided = Decide(records, [&](Draft& draft) {
@@ -68,12 +76,16 @@ absl::Status AddSubnets(metadata::RecordStore& records, const std::string& clust
       for (const auto& subnet : record->subnets())
         existing.push_back({subnet.zone(), subnet.cidr()});
     }
+    std::erase_if(existing, [&](const ZoneSubnet& old) {
+      return change.replaces && std::ranges::count(subnets, old.zone, &ZoneSubnet::zone) > 0;
+    });
     valid = CheckNewSubnets(existing, subnets);
     if (!valid.ok()) return false;
     const Network named = MakeNetwork(cluster_id, network.region(), subnets, /*nfs_port=*/0);
     for (const Subnet& subnet : named.subnets) {
-      AppendSubnetOnce(subnet, &network);
-      AppendSubnetOnce(subnet, &added);
+      pb::EfsNetwork::Subnet& record = SubnetRecordIn(network, subnet.zone);
+      SetRange(subnet, change.is_routed, record);
+      SubnetRecordIn(added, subnet.zone) = record;
     }
     draft.Put(efs_keys::Network(), network);
     draft.Put(efs_keys::AddedSubnets(), added);
@@ -84,8 +96,12 @@ absl::Status AddSubnets(metadata::RecordStore& records, const std::string& clust
 
 Network WithAddedSubnets(Network configured, const pb::EfsNetwork& added) {
   for (const pb::EfsNetwork::Subnet& subnet : added.subnets()) {
-    if (SubnetIn(configured, subnet.zone()) != nullptr) continue;
-    configured.subnets.push_back({subnet.id(), subnet.zone(), subnet.zone_id(), subnet.cidr()});
+    const auto own = std::ranges::find(configured.subnets, subnet.zone(), &Subnet::zone);
+    if (own == configured.subnets.end()) {
+      configured.subnets.push_back({subnet.id(), subnet.zone(), subnet.zone_id(), subnet.cidr()});
+    } else if (Supersedes(subnet, own->cidr)) {
+      own->cidr = subnet.cidr();
+    }
   }
   return configured;
 }

@@ -16,11 +16,17 @@ namespace openefs::control {
 absl::Status CheckNewSubnets(std::vector<ZoneSubnet> existing,
                              const std::vector<ZoneSubnet>& added);
 
+struct SubnetChange {
+  bool replaces = false;  // the range that the zone has
+  bool is_routed = false;
+};
+
 // Adds all of them or none. Idempotent and blocking. Errors as above and as ReadNetwork's.
 absl::Status AddSubnets(metadata::RecordStore& records, const std::string& cluster_id,
-                        const std::vector<ZoneSubnet>& subnets);
+                        const std::vector<ZoneSubnet>& subnets, SubnetChange change = {});
 
-// `added` is the record efs_keys::AddedSubnets. A zone keeps the range that `configured` gives it.
+// `added` is the record efs_keys::AddedSubnets. A zone keeps the range that `configured` gives it,
+// unless that was replaced.
 Network WithAddedSubnets(Network configured, const pb::EfsNetwork& added);
 
 }  // namespace openefs::control

@@ -2,6 +2,8 @@
 
 #include <openssl/sha.h>
 
+#include <algorithm>
+
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "control/records/draft.h"
@@ -48,6 +50,11 @@ const Subnet* SubnetIn(const Network& network, const std::string& zone) {
   return nullptr;
 }
 
+bool Supersedes(const pb::EfsNetwork::Subnet& added, const std::string& configured_cidr) {
+  return added.cidr() == configured_cidr ||
+         std::ranges::count(added.replaced_cidrs(), configured_cidr) > 0;
+}
+
 absl::Status PublishNetwork(metadata::RecordStore& records, const Network& network) {
   pb::EfsNetwork record;
   record.set_region(network.region);
@@ -68,6 +75,9 @@ absl::Status PublishNetwork(metadata::RecordStore& records, const Network& netwo
         draft.Find<pb::EfsNetwork>(efs_keys::AddedSubnets()).value_or(pb::EfsNetwork());
     for (const pb::EfsNetwork::Subnet& subnet : later.subnets()) {
       if (SubnetIn(network, subnet.zone()) == nullptr) *merged.add_subnets() = subnet;
+      for (pb::EfsNetwork::Subnet& own : *merged.mutable_subnets()) {
+        if (own.zone() == subnet.zone() && Supersedes(subnet, own.cidr())) own = subnet;
+      }
     }
     draft.Put(efs_keys::Network(), merged);
     return true;

@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "control/resources/action.h"
 #include "metadata/client/record_store.h"
+#include "proto/efs.pb.h"
 
 namespace openefs::control {
 
@@ -23,6 +24,9 @@ Network MakeNetwork(const std::string& cluster_id, const std::string& region,
 
 // Null: the network has no subnet in this zone.
 const Subnet* SubnetIn(const Network& network, const std::string& zone);
+
+// Whether a subnet of efs_keys::AddedSubnets holds although a configuration names this range.
+bool Supersedes(const pb::EfsNetwork::Subnet& added, const std::string& configured_cidr);
 
 absl::Status PublishNetwork(metadata::RecordStore& records, const Network& network);
 // NOT_FOUND: no API server was ever started.

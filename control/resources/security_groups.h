@@ -19,4 +19,11 @@ using metadata::DefaultSecurityGroupId;
 std::optional<pb::EfsSecurityGroup> FindSecurityGroup(Draft& records, const std::string& account,
                                                       const std::string& id);
 
+// Of the group that `openefs fs update --allow` makes. While it exists, the file system's mount
+// targets get it instead of the default group.
+std::string OwnSecurityGroupId(const std::string& file_system);
+
+// False: a mount target or a rule uses it.
+bool RemoveUnusedSecurityGroup(Draft& records, const pb::EfsSecurityGroup& group);
+
 }  // namespace openefs::control

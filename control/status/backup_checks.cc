@@ -1,5 +1,6 @@
 #include "absl/strings/str_cat.h"
 #include "control/placement/pool_room.h"
+#include "control/status/disks.h"
 #include "control/status/health_checks.h"
 #include "control/status/phrases.h"
 
@@ -36,26 +37,41 @@ void HealthChecks::CheckBackups() {
                ByteSizeText(needed), ". Empty, the data disks hold ", ByteSizeText(room), "."),
            AddHosts("hosts with new disks; or plan to restore on larger ones"));
   }
-  const auto report = [&](const char* what, const BackupHealth::Problem& problem) {
+  const auto report = [&](const char* topic, const char* what,
+                          const BackupHealth::Problem& problem) {
     if (problem.file_systems == 0) return;
     Advise(absl::StrCat(what, " for ", Counted(problem.file_systems, "file system"), " (",
                         problem.example, ")."),
-           {"openefs backup jobs", "in another account: aws backup list-backup-jobs"});
+           {"openefs backup jobs", "in another account: aws backup list-backup-jobs"}, topic);
   };
-  report("The last backup failed", backups.failed);
-  report("Backups have made no progress in an hour", backups.late);
-  const auto note = [&](const char* what, const char* noun,
+  report("backups/failed", "The last backup failed", backups.failed);
+  report("backups/stalled", "Backups have made no progress in an hour", backups.late);
+  const auto note = [&](const char* topic, const char* what, const char* noun,
                         const pb::BackupReport::Finding& finding, const Remedy& remedy) {
     if (finding.count() == 0) return;
     Advise(absl::StrCat(what, " ", Counted(finding.count(), noun), " (", finding.example(), ")."),
-           remedy);
+           remedy, topic);
   };
-  note("A good backup is overdue for", "file system", backups.report.overdue(),
+  note("backups/overdue", "A good backup is overdue for", "file system", backups.report.overdue(),
        {"openefs backup jobs", "partial and damaged backups do not count"});
-  note("Verification found damage in", "recovery point", backups.report.damaged(),
+  note("backups/damaged", "Verification found damage in", "recovery point",
+       backups.report.damaged(),
        {"openefs backup list", "the next backup stores the damaged data again"});
-  note("A week has passed without verification of", "recovery point", backups.report.unverified(),
-       {"openefs backup stores", "check that each is reachable"});
+  note("backups/unverified", "A week has passed without verification of", "recovery point",
+       backups.report.unverified(), {"openefs backup stores", "check that each is reachable"});
+}
+
+// Several hosts need a directory that they share, and volumes of different hosts cannot be
+// compared.
+void HealthChecks::CheckBackupDisk() {
+  if (hosts_.size() != 1) return;
+  for (const ClusterDisk& disk : VolumesOf(seen_)) {
+    if (!seen_.backups.store_volumes.contains(disk.volume_id)) continue;
+    return Advise(
+        absl::StrCat("The backups are on the same disk as ", disk.Name(),
+                     ". They can fill it, and are lost with it."),
+        {"openefs backup set-store --help", "choose a directory or an S3 bucket off the cluster"});
+  }
 }
 
 }  // namespace openefs::control

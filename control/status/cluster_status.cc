@@ -12,6 +12,7 @@
 #include "control/groups/group_plan.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
+#include "control/status/disks.h"
 #include "control/status/growth_status.h"
 #include "control/status/limit_uses.h"
 #include "control/status/maintenance_status.h"
@@ -281,11 +282,44 @@ void DescribeHosts(const Observation& seen, json::object& status) {
   }
 }
 
+json::array DescribeDisks(const Observation& seen, const ClusterVerdict& verdict) {
+  json::array disks;
+  for (const ClusterDisk& disk : DisksOf(seen)) {
+    const auto finding = std::ranges::find(verdict.findings, calls::FormatNodeName(disk.node),
+                                           &HealthFinding::topic);
+    const Remedy next = finding == verdict.findings.end() ? Remedy() : finding->remedy;
+    disks.push_back(
+        {{"host", disk.host},
+         {"path", disk.path},
+         {"role", RoleName(disk.node.first)},
+         {"id", disk.node.second},
+         {"total_bytes", disk.total_bytes},
+         {"used_percent", disk.used_percent ? json::value(*disk.used_percent) : nullptr},
+         {"usable", disk.is_usable},
+         {"state", disk.state},
+         {"command", next.command},
+         {"hint", next.hint}});
+  }
+  return disks;
+}
+
+json::array DescribeUsableSpace(const Observation& seen) {
+  json::array pools;
+  for (const PoolSpace& space : UsableSpacesOf(seen)) {
+    pools.push_back({{"pool", space.pool.Name()},
+                     {"available_bytes", space.available_bytes},
+                     {"total_bytes", space.total_bytes},
+                     {"fills_first", space.fills_first}});
+  }
+  return pools;
+}
+
 }  // namespace
 
 json::object DescribeCluster(const MetadataNodes& metadata, const Observation& seen) {
   const pb::ClusterState* const state = &seen.state;
-  json::object status = DescribeVerdict(JudgeCluster(seen));
+  const ClusterVerdict verdict = JudgeCluster(seen);
+  json::object status = DescribeVerdict(verdict);
   status["serving"] = seen.error.ok();
   status["whole"] = seen.error.ok() && IsWhole(metadata, *state, seen.backlog);
   status["metadata_nodes"] = DescribeMetadataNodes(metadata);
@@ -294,6 +328,8 @@ json::object DescribeCluster(const MetadataNodes& metadata, const Observation& s
   SickParts(metadata.nodes()).AddTo(status);
   if (!seen.error.ok()) return status;
   DescribeHosts(seen, status);
+  status["disks"] = DescribeDisks(seen, verdict);
+  status["usable_space"] = DescribeUsableSpace(seen);
   status["progress"] = AsJsonArray(DescribeProgress(seen));
   status["rebalancing_seconds_left"] = seen.rebalancing.SecondsLeft(state->time_ms());
   status["unreconciled_data_nodes"] = AsJsonArray(seen.unreconciled);

@@ -8,6 +8,7 @@
 #include "control/placement/headroom.h"
 #include "control/placement/placement_plan.h"
 #include "control/placement/placement_view.h"
+#include "control/status/disks.h"
 #include "control/status/growth_status.h"
 #include "control/status/health_checks.h"
 #include "control/status/phrases.h"
@@ -27,7 +28,7 @@ std::string PoolTitle(const Pool& pool) {
 void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
   const pb::DataNode& node = *FindDataNode(map_, id);
   const std::string where = "on " + host.name;
-  const std::string who = absl::StrCat("Data node ", id, " ", where);
+  const std::string who = TitleOfNode(seen_, host, {Role::kDataNode, id});
   const std::string or_replace =
       absl::StrCat(where, "; if the disk has failed: openefs cluster replace-disk --node ", id);
   if (!node.offered_store_id().empty()) {
@@ -54,15 +55,30 @@ void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
     Degrade(who + " has a full index disk.",
             {"df -h", where + "; free space on the disk of its index_dir"});
   } else if (node.full()) {
-    Degrade(
-        who + " has a full disk.",
-        AddHosts(NeedsFirstHost(map_)
-                     ? "that host, with --disk for a larger disk or for two more; or delete files"
-                     : absl::StrCat("a host with a new disk in ", node.az(), "; or delete files")));
+    Degrade(who + " has a full disk.", AddDataDisk(node.az()));
   }
   if (node.status() == pb::NODE_UP && !seen_.data_nodes.contains(id)) {
     Add(Health::kDegraded, DataSafety::kUnknown, who + " does not answer this host.",
         {"systemctl status 'openefs-datanode@*'", where + "; if it runs, check the network"});
+  }
+}
+
+Remedy HealthChecks::AddDataDisk(const std::string& zone) const {
+  return AddHosts(NeedsFirstHost(map_)
+                      ? "that host, with --disk for a larger disk or for two more; or delete files"
+                      : absl::StrCat("a host with a new disk in ", zone, "; or delete files"));
+}
+
+void HealthChecks::AdviseOnFillingDisks() {
+  constexpr int kMostNamedDisks = 8;  // disks fill together, and the table has all
+  for (int named = 0; const ClusterDisk& disk : VolumesOf(seen_)) {
+    if (disk.used_percent < kFillingPercent || disk.used_percent == 100) continue;
+    if (named++ == kMostNamedDisks) return;
+    Advise(absl::StrCat("Disk ", disk.Name(), " is ", *disk.used_percent, "% full."),
+           disk.node.first == Role::kDataNode
+               ? AddDataDisk(FindDataNode(map_, disk.node.second)->az())
+               : Remedy{"df -h", "on " + disk.host + "; enlarge the volume or delete files"},
+           calls::FormatNodeName(disk.node));
   }
 }
 

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "common/address_pool.h"
 #include "control/records/system_client.h"
 
 namespace openefs::control {
@@ -28,6 +31,28 @@ bool HasStandbyFor(const pb::FrontEndsResult& list, const std::string& zone) {
   return std::ranges::any_of(list.front_ends(), [&](const pb::FrontEnd& front_end) {
     return front_end.holds_addresses() && std::ranges::count(front_end.standby_zones(), zone) > 0;
   });
+}
+
+std::string WhyRangeIsUnreachable(const pb::FrontEndsResult& list,
+                                  const pb::EfsNetwork::Subnet& subnet) {
+  std::set<std::string> networks;
+  for (const pb::FrontEnd& each : list.front_ends()) {
+    if (each.az() == subnet.zone()) networks.insert(each.networks().begin(), each.networks().end());
+  }
+  const auto has_range = [&](const auto& each) {
+    return AddressPool(subnet.cidr()).IsWithin(each);
+  };
+  if (subnet.routed() || networks.empty() || std::ranges::any_of(networks, has_range)) return "";
+  return absl::StrCat("The range of mount targets in ", subnet.zone(), ", ", subnet.cidr(),
+                      ", is outside the hosts' network ", absl::StrJoin(networks, " and "),
+                      ", so clients cannot reach it without a route.");
+}
+
+std::set<std::string> ConflictingAddresses(const pb::FrontEndsResult& list) {
+  std::set<std::string> addresses;
+  for (const pb::FrontEnd& each : list.front_ends())
+    addresses.insert(each.conflicting_addresses().begin(), each.conflicting_addresses().end());
+  return addresses;
 }
 
 }  // namespace openefs::control

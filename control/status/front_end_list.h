@@ -2,10 +2,12 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 
 #include "common/stop_signal.h"
 #include "metadata/client/metadata_client.h"
+#include "proto/efs.pb.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::control {
@@ -17,5 +19,13 @@ pb::FrontEndsResult ListRunningFrontEnds(const std::shared_ptr<StopSignal>& sign
 bool HasFrontEndFor(const pb::FrontEndsResult& list, const std::string& zone);
 // Whether a front-end of another zone takes over the mount targets of `zone` when it has none.
 bool HasStandbyFor(const pb::FrontEndsResult& list, const std::string& zone);
+
+// A sentence, if the range is not routed and outside the networks of all the front-ends that would
+// take its addresses. Otherwise empty.
+std::string WhyRangeIsUnreachable(const pb::FrontEndsResult& list,
+                                  const pb::EfsNetwork::Subnet& subnet);
+
+// The addresses of mount targets that other machines have.
+std::set<std::string> ConflictingAddresses(const pb::FrontEndsResult& list);
 
 }  // namespace openefs::control

@@ -9,7 +9,6 @@
 #include "absl/strings/str_join.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
-#include "control/provisioning/host_access.h"
 #include "control/records/system_client.h"
 #include "control/status/front_end_list.h"
 #include "control/status/maintenance_status.h"
@@ -26,6 +25,11 @@ constexpr uint64_t kControlSilenceMs = 60'000;
 }  // namespace
 
 std::vector<HealthFinding> HealthChecks::Run() && {
+  CheckOwnAddress();
+  if (!findings_.empty() && seen_.metadata_nodes.empty()) {
+    findings_.back().data = DataSafety::kUnknown;
+    return std::move(findings_);  // the address explains the rest
+  }
   CheckLeaders();
   CheckSetUp();
   for (HealthFinding& each : MaintenanceFindings(seen_)) findings_.push_back(std::move(each));
@@ -35,16 +39,19 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   if (auto violation = ViolationFinding(seen_)) findings_.push_back(*std::move(violation));
   CheckVoters();
   CheckFrontEnds();
+  CheckMountAddresses();
   CheckAdministration();
   CheckPools();
   CheckWritablePools();
   CheckRepairs();
   CheckZones();
   CheckLimits();
+  AdviseOnFillingDisks();
   AdviseOnStorage();
   AdviseOnMirror();
   CheckBackups();
-  CheckFirstFileSystem();
+  CheckBackupDisk();
+  CheckOpenFileSystems();
   return std::move(findings_);
 }
 
@@ -56,8 +63,9 @@ void HealthChecks::Degrade(std::string text, Remedy remedy) {
   Add(Health::kDegraded, DataSafety::kSafe, std::move(text), std::move(remedy));
 }
 
-void HealthChecks::Advise(std::string text, Remedy remedy) {
+void HealthChecks::Advise(std::string text, Remedy remedy, std::string topic) {
   Add(Health::kHealthy, DataSafety::kSafe, std::move(text), std::move(remedy));
+  findings_.back().topic = std::move(topic);
 }
 
 Remedy HealthChecks::AddHosts(const std::string& which) {
@@ -83,8 +91,14 @@ void HealthChecks::CheckSetUp() {
 
 void HealthChecks::CheckHost(const ClusterHost& host) {
   if (!seen_.error.ok() || StateOfHost(seen_, host) != HostState::kDown) {
-    for (const NodeId id : host.metadata_nodes) CheckMetadataNode(host, id);
-    for (const NodeId id : host.data_nodes) CheckDataNode(host, id);
+    const auto check = [&](Role role, NodeId id) {
+      const size_t first = findings_.size();
+      role == Role::kMetadata ? CheckMetadataNode(host, id) : CheckDataNode(host, id);
+      for (size_t i = first; i < findings_.size(); ++i)
+        findings_[i].topic = calls::FormatNodeName({role, id});
+    };
+    for (const NodeId id : host.metadata_nodes) check(Role::kMetadata, id);
+    for (const NodeId id : host.data_nodes) check(Role::kDataNode, id);
     return;
   }
   if (IsInMaintenance(seen_, host)) return;
@@ -145,13 +159,6 @@ void HealthChecks::CheckFrontEnds() {
   }
 }
 
-void HealthChecks::CheckFirstFileSystem() {
-  if (seen_.open_file_system.empty()) return;
-  Advise(absl::StrCat("The first file system, ", seen_.open_file_system,
-                      ", is open to any root that can reach a host's own address."),
-         {kCloseFirstFileSystemCommand, "its mount targets keep working"});
-}
-
 void HealthChecks::CheckAdministration() {
   if (seen_.front_ends.control_silent_ms() > kControlSilenceMs) {
     Degrade("No control node is running: repair and garbage collection have stopped.",
@@ -175,6 +182,10 @@ void HealthChecks::CheckAdministration() {
     Advise(absl::StrCat("Replication is ", state, " for ", Counted(sources->size(), "file system"),
                         " (", sources->front(), ")."),
            {"openefs replication list", "it names the cause"});
+  }
+  for (const auto& [channel, error] : seen_.notice_errors) {
+    Advise(absl::StrCat("A notice could not be sent by ", channel, ": ", error, "."),
+           {"openefs notices test", "on each control host; a message that arrives ends this note"});
   }
   if (!seen_.halted_restart.empty()) {
     Advise(absl::StrCat("A rolling restart has halted: ", seen_.halted_restart, "."),

@@ -35,15 +35,23 @@ class HealthChecks {
   void CheckWritablePools();
   void CheckRepairs();
   void AdviseOnStorage();
+  void AdviseOnFillingDisks();
+  Remedy AddDataDisk(const std::string& zone) const;
 
   // limit_checks.cc
   void CheckLimits();
+
+  // network_checks.cc
+  void CheckOwnAddress();
+  void CheckMountAddresses();
+  void CheckOpenFileSystems();
 
   // zone_checks.cc
   void CheckZones();
 
   // backup_checks.cc
   void CheckBackups();
+  void CheckBackupDisk();
 
   // health_checks.cc
   void CheckSetUp();
@@ -52,11 +60,10 @@ class HealthChecks {
   void ReportSilentNode(const std::string& who, const std::string& where, PortState port);
   void CheckFrontEnds();
   void CheckAdministration();
-  void CheckFirstFileSystem();
 
   void Add(Health health, DataSafety data, std::string text, Remedy remedy = {});
   void Degrade(std::string text, Remedy remedy = {});
-  void Advise(std::string text, Remedy remedy = {});
+  void Advise(std::string text, Remedy remedy = {}, std::string topic = "");
   static Remedy AddHosts(const std::string& which);
 
   const Observation& seen_;

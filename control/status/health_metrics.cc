@@ -6,6 +6,7 @@
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_server.h"
 #include "control/records/test_scale.h"
+#include "control/status/disks.h"
 #include "control/status/limit_uses.h"
 #include "control/status/verdict.h"
 #include "control/status/violation_findings.h"
@@ -63,23 +64,29 @@ HealthMetrics::HealthMetrics(metadata::MetadataClient* client, MetadataNodes met
     : zone_gauges_("zone", {{"openefs_zone_nfs_state",
                              "0: serving, 1: slow, 2: full, 3: stalled, 4: failing"}}),
       outage_gauges_("zone", {{"openefs_zone_planned_outage",
-                               "1: a host is in maintenance, and the zone's other hosts are up"}}) {
+                               "1: a host is in maintenance, and the zone's other hosts are up"}}),
+      disk_gauges_("disk", {{"openefs_disk_used_percent", "How full a disk is; 100 at its reserve"},
+                            {"openefs_disk_usable", "0: the disk or its node is down or sick"}}) {
   ClusterObserver observer(client, std::move(metadata), std::move(connect), worker_.signal());
   const int64_t pause_ms = ScaledWaitMs(kExportVerdictMs);
-  worker_.Start("health", pause_ms, [this, pause_ms, observer = std::move(observer)]() mutable {
-    const bool is_monitored = metrics::WasScrapedWithin(kMonitoredWithinMs);
-    observer.set_probe_policy({.mode = is_monitored ? ProbePolicy::kAwait : ProbePolicy::kNever,
-                               .max_age_ms = kMonitoredProbeAgeMs});
-    const Observation seen = observer.Observe();
-    const ClusterVerdict verdict = JudgeCluster(seen);
-    if (!worker_.signal()->Stopped()) ExportVerdict(verdict);
-    ExportPlannedOutage(FindPlannedOutage(seen, verdict));
-    if (seen.error.ok()) ExportBackupHealth(seen.backups);
-    if (seen.error.ok()) ExportViolations(seen);
-    if (seen.error.ok()) ExportLimits(seen);
-    ExportZones(seen);
-    return pause_ms;
-  });
+  worker_.Start(
+      "health", pause_ms, [this, client, pause_ms, observer = std::move(observer)]() mutable {
+        const bool is_monitored = metrics::WasScrapedWithin(kMonitoredWithinMs);
+        observer.set_probe_policy({.mode = is_monitored ? ProbePolicy::kAwait : ProbePolicy::kNever,
+                                   .max_age_ms = kMonitoredProbeAgeMs});
+        const Observation seen = observer.Observe();
+        const ClusterVerdict verdict = JudgeCluster(seen);
+        if (!worker_.signal()->Stopped()) ExportVerdict(verdict);
+        ExportPlannedOutage(FindPlannedOutage(seen, verdict));
+        if (seen.error.ok()) ExportBackupHealth(seen.backups);
+        if (seen.error.ok()) ExportViolations(seen);
+        if (seen.error.ok()) ExportLimits(seen);
+        ExportZones(seen);
+        if (seen.error.ok()) ExportDisks(seen);
+        metadata::RecordStore records(client, worker_.signal());
+        RecordDirectories(records, seen).IgnoreError();  // the next round tries again
+        return pause_ms;
+      });
 }
 
 void HealthMetrics::ExportPlannedOutage(PlannedOutage outage) {
@@ -94,6 +101,22 @@ void HealthMetrics::ExportPlannedOutage(PlannedOutage outage) {
     outage_gauges_.Set(zone, {is_planned ? 1.0 : 0.0});
   }
   exported_outage_ = std::move(outage);
+}
+
+void HealthMetrics::ExportDisks(const Observation& seen) {
+  disk_gauges_.ShowForMs(4 * kExportVerdictMs);
+  std::set<std::string> gone = std::exchange(exported_disks_, {});
+  for (const ClusterDisk& disk : DisksOf(seen)) {
+    disk_gauges_.Set(disk.Name(), {disk.used_percent, disk.is_usable ? 1.0 : 0.0});
+    exported_disks_.insert(disk.Name());
+    gone.erase(disk.Name());
+  }
+  for (const std::string& name : gone) disk_gauges_.Remove(name);
+  for (const PoolSpace& space : UsableSpacesOf(seen)) {
+    metrics::GetGauge("openefs_usable_free_bytes", "File data that still fits into a pool",
+                      {{"pool", space.pool.Name()}})
+        .Set(static_cast<int64_t>(space.available_bytes));
+  }
 }
 
 void HealthMetrics::ExportZones(const Observation& seen) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "common/metrics/gauge_table.h"
@@ -20,12 +21,15 @@ class HealthMetrics {
 
  private:
   void ExportZones(const Observation& seen);
+  void ExportDisks(const Observation& seen);
   void ExportPlannedOutage(PlannedOutage outage);
 
   metrics::GaugeTable zone_gauges_;
   std::map<std::string, ZoneHealth> exported_zones_;  // the worker's thread only
   metrics::GaugeTable outage_gauges_;
   PlannedOutage exported_outage_;  // the worker's thread only
+  metrics::GaugeTable disk_gauges_;
+  std::set<std::string> exported_disks_;  // the worker's thread only
   PeriodicWorker worker_;
 };
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/status/cut_off_findings.h"
+#include "control/status/disks.h"
 #include "control/status/growth_status.h"
 #include "control/status/health_checks.h"
 #include "control/status/phrases.h"
@@ -117,6 +118,9 @@ Remedy HealthChecks::RemedyForLeaderless(GroupId group) const {
     }
   }
   if (2 * running > voters.size()) return {};
+  if (seen_.metadata_locations.size() == 1 && seen_.own_host.has_stopped_metadata)
+    return {"systemctl start openefs.target",
+            "the metadata node was stopped, or waits for its disk"};
   if (seen_.metadata_locations.size() == 1) {
     return {"systemctl stop openefs-metadata && openefs cluster recover",
             "if its disk is mounted and `systemctl restart openefs-metadata` does not help"};
@@ -126,18 +130,23 @@ Remedy HealthChecks::RemedyForLeaderless(GroupId group) const {
             absl::StrCat("on ", absl::StrJoin(to_restart, ", "),
                          "; if their disks are lost: openefs cluster recover")};
   }
-  return {"sudo -u openefs openefs cluster recover --dry-run --config /etc/openefs/metadata.yaml",
-          "on the host with the best replica, after `systemctl stop openefs-metadata`"};
+  return {
+      "systemctl stop openefs-metadata; openefs cluster recover --dry-run; systemctl start "
+      "openefs-metadata",
+      "on the host with the best replica; it only shows what a recovery would lose"};
 }
 
 void HealthChecks::CheckMetadataNode(const ClusterHost& host, NodeId id) {
   const std::string where = "on " + host.name;
-  const std::string who = absl::StrCat("Metadata node ", id, " ", where);
+  const std::string who = TitleOfNode(seen_, host, {Role::kMetadata, id});
   if (!seen_.metadata_nodes.contains(id)) {
     const PortState port = PortOfMetadataNode(seen_, id);
     if (sick_.IsCutOff(Role::kMetadata, id) && port != PortState::kExpiredCertificate) return;
     if (port >= PortState::kOpen) return ReportSilentNode(who, where, port);
-    return Degrade(who + " does not answer.", {"systemctl restart openefs-metadata", where});
+    return Degrade(who + " does not answer.",
+                   {"systemctl restart openefs-metadata",
+                    where + "; if it stays down, `journalctl -e -u openefs-metadata` names the "
+                            "cause, such as a lost disk (docs/operators/recovery.md)"});
   }
   const pb::MetadataNodeStatus& node = seen_.metadata_nodes.at(id);
   if (!node.failure().empty()) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/calls/revocation_list.h"
 #include "common/pool.h"
 #include "control/backup/backup_health.h"
 #include "control/keys/root_key_state.h"
@@ -18,12 +19,21 @@
 #include "control/scheduler/stopped_jobs.h"
 #include "control/status/rebalancing.h"
 #include "proto/datastore.pb.h"
+#include "proto/efs.pb.h"
 #include "proto/maintenance.pb.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::control {
 
 struct Observation {
+  // What only a command on a host knows about that host.
+  struct OwnHost {
+    std::string lost_address;           // its roles listen there, but it does not have it
+    std::string new_address;            // empty: it has none, or several
+    bool has_stopped_metadata = false;  // the unit was stopped, and has not failed
+  };
+  OwnHost own_host;
+
   std::map<NodeId, NodeLocation> metadata_locations;
   std::map<NodeId, pb::MetadataNodeStatus> metadata_nodes;  // those that answered
   std::map<GroupId, pb::MetadataNodeStatus::Group> leaders;
@@ -42,7 +52,13 @@ struct Observation {
   std::vector<std::string> late_replicas;  // the ids of their sources
   std::vector<std::string> paused_replicas;
   std::vector<std::string> partial_replicas;
-  std::string open_file_system;  // the first, if it admits any root
+  std::string open_file_system;                 // the first, if it admits any root
+  std::set<std::string> open_at_mount_targets;  // some file systems that admit any root there
+  pb::EfsNetwork network;
+  std::vector<pb::EfsMountTarget> conflicting_targets;  // some whose addresses others have
+  std::map<calls::NodeName, std::string> directories;   // as recorded; may be empty
+  bool sends_notices = false;
+  std::map<std::string, std::string> notice_errors;  // by channel
   RootKeyState root_key;
   BackupHealth backups;
   std::vector<StoppedJob> stopped_jobs;

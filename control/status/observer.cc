@@ -5,6 +5,7 @@
 
 #include "common/assign_or_return.h"
 #include "common/clock.h"
+#include "control/membership/host_inventory.h"
 #include "control/membership/restart_halt.h"
 #include "control/placement/fragment_places.h"
 #include "control/provisioning/first_file_system.h"
@@ -18,6 +19,7 @@
 #include "control/replication/lag.h"
 #include "control/status/front_end_list.h"
 #include "metadata/contract/features.h"
+#include "metadata/secrets/notice_settings_record.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -130,6 +132,36 @@ absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen
   return FindUnusedZones(records, seen);
 }
 
+absl::Status ReadAddressRecords(metadata::RecordStore& records, Observation& seen) {
+  constexpr int kMostConflicts = 8;
+  Draft draft(records, /*again=*/false);
+  seen.network = draft.Find<pb::EfsNetwork>(efs_keys::Network()).value_or(pb::EfsNetwork());
+  for (int read = 0; const std::string& address : ConflictingAddresses(seen.front_ends)) {
+    if (read++ == kMostConflicts) break;
+    const std::string key = draft.FindText(efs_keys::Address(address));
+    const auto target = key.empty() ? std::nullopt : draft.Find<pb::EfsMountTarget>(key);
+    if (target) seen.conflicting_targets.push_back(*target);
+  }
+  if (!absl::IsDataLoss(draft.status())) OPENEFS_RETURN_IF_ERROR(draft.status());
+  OPENEFS_ASSIGN_OR_RETURN(seen.open_at_mount_targets, FindOpenFileSystems(records, seen.network));
+  // Without them, disks that do not answer only lack their paths.
+  for (const auto& [node, location] : ReadNodeLocations(records).value_or(NodeLocations()))
+    seen.directories[node] = location.directory();
+  return absl::OkStatus();
+}
+
+absl::Status ReadNoticeRecords(metadata::RecordStore& records, Observation& seen) {
+  const std::vector<std::string> keys = {metadata::kNoticeSettingsKey, metadata::kNoticeStateKey};
+  OPENEFS_ASSIGN_OR_RETURN(const auto found, records.Read(keys));
+  seen.sends_notices = found.at(0).revision != 0;
+  pb::NoticeState state;
+  if (!seen.sends_notices || !state.ParseFromString(found.at(1).value)) return absl::OkStatus();
+  for (const auto& [channel, ledger] : state.ledgers()) {
+    if (!ledger.error().empty()) seen.notice_errors[channel] = ledger.error();
+  }
+  return absl::OkStatus();
+}
+
 // A probe needs a cluster that stores files, and it commits in the first namespace group.
 bool CanProbe(const Observation& seen) {
   const auto knows_probes = [&](GroupId id) {
@@ -183,6 +215,8 @@ absl::Status ClusterObserver::ReadSystemGroup(Observation& seen) {
   if (!root_key.ok()) return root_key.status();
   seen.root_key = *std::move(root_key);
   seen.front_ends = ListRunningFrontEnds(signal_, *client_);
+  OPENEFS_RETURN_IF_ERROR(ReadAddressRecords(records, seen));
+  OPENEFS_RETURN_IF_ERROR(ReadNoticeRecords(records, seen));
   // Last: a node that counts as reconciled has all its missing fragments in the queues by now.
   return CountBacklog(seen);
 }

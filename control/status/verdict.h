@@ -25,6 +25,7 @@ struct HealthFinding {
   DataSafety data = DataSafety::kSafe;
   std::string text;
   Remedy remedy = {};
+  std::string topic = {};  // stays while the text changes: "datanode/2", "backups/failed"; or empty
 };
 
 struct ClusterVerdict {

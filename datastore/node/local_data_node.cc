@@ -346,6 +346,8 @@ void LocalDataNode::ReportSpace(pb::DataNodeStatus* status) {
   status->set_free_bytes(writer_->CheckSpace());
   status->set_capacity_bytes(CapacityOrZero(node.directory));
   status->set_kept_bytes(KeptBytes(status->capacity_bytes(), node.reserve_bytes));
+  status->set_reserve_bytes(node.reserve_bytes);
+  status->set_directory(node.directory);
   status->set_index_free_bytes(writer_->index_free_bytes());
   status->set_full(writer_->full());
   status->set_index_full(writer_->index_full());

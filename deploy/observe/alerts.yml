@@ -217,6 +217,22 @@ groups:
         annotations:
           summary: "Nodes of {{ $labels.az }} reach peers only through relays: openefs cluster status names them"
 
+      - alert: OpenefsDiskUnusable
+        expr: max by (disk) (openefs_disk_usable) == 0 unless on () min(openefs_cluster_planned_outage) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The disk {{ $labels.disk }} is down or sick"
+          what_to_do: "openefs cluster status names the next step"
+
+      - alert: OpenefsDiskFilling
+        expr: max by (disk) (openefs_disk_used_percent) >= 85
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The disk {{ $labels.disk }} is {{ $value }}% full"
+          what_to_do: "Remove files or add disks (docs/operators/recovery.md, Full disks)"
+
       - alert: OpenefsDiskNearlyFull
         expr: openefs_datanode_free_bytes < 2 * 1024 * 1024 * 1024 or openefs_datanode_index_free_bytes < 2 * 1024 * 1024 * 1024 or openefs_metadata_disk_free_bytes < 2 * 1024 * 1024 * 1024
         for: 5m

@@ -5,6 +5,29 @@ evaluation_interval: 15s
 tests:
   - interval: 1m
     input_series:
+      - {series: 'openefs_disk_used_percent{disk="10.0.1.11:/mnt/disk1"}', values: "84x9 90x20"}
+      - {series: 'openefs_disk_usable{disk="10.0.1.11:/mnt/disk2"}', values: "0x30"}
+      - {series: openefs_cluster_planned_outage, values: "1x9 0x20"}
+    alert_rule_test:
+      - {alertname: OpenefsDiskFilling, eval_time: 12m, exp_alerts: []}
+      - {alertname: OpenefsDiskUnusable, eval_time: 12m, exp_alerts: []}
+      - eval_time: 20m
+        alertname: OpenefsDiskFilling
+        exp_alerts:
+          - exp_labels: {severity: ticket, disk: "10.0.1.11:/mnt/disk1"}
+            exp_annotations:
+              summary: "The disk 10.0.1.11:/mnt/disk1 is 90% full"
+              what_to_do: "Remove files or add disks (docs/operators/recovery.md, Full disks)"
+      - eval_time: 20m
+        alertname: OpenefsDiskUnusable
+        exp_alerts:
+          - exp_labels: {severity: ticket, disk: "10.0.1.11:/mnt/disk2"}
+            exp_annotations:
+              summary: "The disk 10.0.1.11:/mnt/disk2 is down or sick"
+              what_to_do: "openefs cluster status names the next step"
+
+  - interval: 1m
+    input_series:
       - {series: 'openefs_replication_late{file_system="fs-1"}', values: "0x5 1x5"}
     alert_rule_test:
       - {alertname: OpenefsReplicationLate, eval_time: 6m, exp_alerts: []}

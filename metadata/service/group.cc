@@ -119,6 +119,7 @@ void Group::OnLeader(uint64_t term) {
   ShowDelegations(*state);
   monitor_.Reset(NowMs());
   front_ends_.Reset(NowMs());
+  usable_space_.Reset(NowMs());
   throughput_.Reset(NowMs());
   unlogged_.Begin(term);
   BeginWaits(term);
@@ -365,6 +366,7 @@ void Group::AnswerAboutFrontEnds(const pb::Operation& operation, pb::OperationRe
   *result = operation.has_list_front_ends()
                 ? front_ends_.List(NowMs(), !operation.list_front_ends().without_clients())
                 : front_ends_.Hear(operation.front_end_heartbeat(), NowMs(), machine_.rules());
+  if (result->has_front_ends()) usable_space_.AddTo(result->mutable_front_ends());
 }
 
 void Group::AnswerFromMemory(SharedRequest request, SegmentCallback done) {
@@ -418,6 +420,7 @@ pb::FsError Group::OnHeartbeat(const pb::DataNodeHeartbeat& heartbeat) {
     return pb::FS_OK;
   }
   monitor_.Heard(heartbeat.node_id(), NowMs(), heartbeat.disk_latency_ms());
+  usable_space_.Hear(heartbeat);
   const bool is_current =
       node->full() == heartbeat.full() && node->low_space() == heartbeat.low_space();
   return is_current ? pb::FS_OK : pb::FS_NOT_SAME;
@@ -525,6 +528,7 @@ void Group::Tend(size_t sharing) {
   limit_watch_.Look(Transaction(machine_.Snapshot()), machine_.rules(), NowMs());
   if (parts_.id != kSystemGroup) return;
   const Transaction txn(machine_.Snapshot());
+  usable_space_.Update(txn, NowMs());
   const auto groups = [&txn] { return AllPlacementGroups(txn); };
   const bool spares_own_zone = machine_.rules() >= kRulesUpInOwnZone;
   for (const pb::SetNodeStatus& change :

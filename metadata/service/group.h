@@ -34,6 +34,7 @@
 #include "metadata/service/proposal_queue.h"
 #include "metadata/service/ready_reads.h"
 #include "metadata/service/service_metrics.h"
+#include "metadata/service/space_table.h"
 #include "metadata/service/throughput_table.h"
 #include "metadata/service/unlogged_rows.h"
 #include "metadata/service/wait_list.h"
@@ -219,6 +220,7 @@ class Group {
   ClientLimitWatch limit_watch_{parts_.id};
   NodeMonitor monitor_;
   FrontEndTable front_ends_;
+  SpaceTable usable_space_;
   ThroughputTable throughput_;
   JoinedRequests joined_;
   std::array<WaitList, kTopics> waits_;

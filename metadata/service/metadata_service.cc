@@ -11,6 +11,7 @@
 #include "common/check.h"
 #include "common/disk_reserve.h"
 #include "common/log.h"
+#include "common/paths.h"
 #include "common/periodic_worker.h"
 #include "common/random.h"
 #include "common/store_directory.h"
@@ -139,6 +140,10 @@ class Service final : public MetadataService {
     status.low_space = low_space_;
     status.wants_packing = wants_packing_;
     status.free_bytes = free_bytes_;
+    status.capacity_bytes = capacity_bytes_;
+    status.reserve_bytes = options_.reserve_bytes;
+    status.volume_id = volume_id_;
+    status.directory = options_.directory;
     if (!serving_.load(std::memory_order_acquire)) return status;
     if (mirror_ != nullptr) status.mirror = mirror_->Status();
     status.root_keys = root_keys_->CountKeys();
@@ -411,6 +416,8 @@ class Service final : public MetadataService {
                   : unknown           ? UINT64_MAX
                                       : space.available;
     const uint64_t capacity = unknown ? 0 : space.capacity;
+    capacity_bytes_ = capacity;
+    if (volume_id_ == 0) volume_id_ = VolumeIdOf(options_.directory);
     kept_bytes_ = KeptBytes(capacity, options_.reserve_bytes);
     low_space_ = IsLowOnSpace(free_bytes_, capacity, options_.reserve_bytes, low_space_);
     wants_packing_ = WantsPacking(free_bytes_, capacity, options_.reserve_bytes);
@@ -511,6 +518,8 @@ class Service final : public MetadataService {
   std::atomic<bool> low_space_ = false;
   std::atomic<bool> wants_packing_ = false;
   std::atomic<uint64_t> kept_bytes_ = 0;
+  std::atomic<uint64_t> capacity_bytes_ = 0;
+  std::atomic<uint64_t> volume_id_ = 0;
   DiskReserve reserve_{options_.reserve_bytes};
   std::atomic<uint64_t> free_bytes_{0};
 

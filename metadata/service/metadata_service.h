@@ -88,6 +88,10 @@ struct MetadataStatus {
   bool wants_packing = false;
   pb::MetadataNodeStatus::Mirror mirror;
   uint64_t free_bytes = 0;
+  uint64_t capacity_bytes = 0;
+  uint64_t reserve_bytes = 0;
+  uint64_t volume_id = 0;
+  std::string directory;
   size_t root_keys = 0;  // that its files need: 2 while the root key is being changed
   std::map<NodeId, std::string> sick_data_disks;  // and why, if it leads the system group
   std::set<NodeId> cut_off_data_nodes;            // whose heartbeats arrive, if it leads that group

@@ -177,6 +177,10 @@ void ServeStatus(const MetadataService* service, RelayService* relay, const Link
   answer.set_wants_packing(status.wants_packing);
   *answer.mutable_mirror() = status.mirror;
   answer.set_free_bytes(status.free_bytes);
+  answer.set_capacity_bytes(status.capacity_bytes);
+  answer.set_reserve_bytes(status.reserve_bytes);
+  answer.set_volume_id(status.volume_id);
+  answer.set_directory(status.directory);
   answer.set_root_keys(static_cast<uint32_t>(status.root_keys));
   FillNode(status, &answer);
   FillFaults(status, relay, &answer);

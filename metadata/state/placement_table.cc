@@ -34,26 +34,6 @@ bool Forget(uint32_t node_id, pb::PlacementGroup* group) {
 
 }  // namespace
 
-CodeShape ShapeOf(pb::Code code) {
-  switch (code) {
-    case pb::RS_3_3:
-      return {6, 3};
-    case pb::RS_5_4:
-      return {9, 5};
-    case pb::RS_4_2:
-    case pb::RS_4_2_ONE_ZONE:
-      return {6, 4};
-    case pb::RS_1_2:
-      return {3, 1};
-    case pb::RS_7_5:
-      return {12, 7};
-    case pb::RS_1_1:
-      return {2, 1};
-    default:
-      return {};
-  }
-}
-
 std::optional<pb::PlacementGroup> FindPlacementGroup(const Transaction& txn, uint32_t id) {
   pb::PlacementGroup group;
   if (!txn.GetRecord(keys::PlacementGroup(id), &group)) return std::nullopt;

@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "metadata/contract/code_shape.h"
 #include "metadata/kv/transaction.h"
 #include "proto/cluster.pb.h"
 
@@ -11,14 +12,6 @@ namespace openefs::metadata {
 
 // Moves that one entry begins or advances: as many rows of some hundred bytes are written.
 inline constexpr int kMaxMovesPerEntry = 256;
-
-// Places of a group by its code, and how many of them give a blob back (datastore/codes has the
-// codes themselves). {0, 0}: no code that this version knows.
-struct CodeShape {
-  int places = 0;
-  int to_read = 0;
-};
-CodeShape ShapeOf(pb::Code code);
 
 std::optional<pb::PlacementGroup> FindPlacementGroup(const Transaction& txn, uint32_t id);
 

@@ -23,13 +23,13 @@ std::vector<std::string> List(const std::set<std::string>& addresses) {
 }  // namespace
 
 void AddressKeeper::Take(const pb::FrontEndsResult& answer,
-                         const std::vector<std::string>& addresses,
-                         const AddressesByZone& foreign) {
+                         const std::vector<std::string>& addresses, const AddressesByZone& foreign,
+                         const std::set<std::string>& unused) {
   const int64_t now_ms = clock_->MonotonicMs();
   NoticeLapse(now_ms);
   NoteOrphanedZones(answer);
   // A new leader does not know yet who holds what is not held here.
-  if (answer.complete()) Divide(answer, addresses, foreign, now_ms);
+  if (answer.complete()) Divide(answer, addresses, foreign, unused, now_ms);
   HandOver(now_ms);
   if (now_ms - renewed_ms_ >= kRenewMs) Renew(now_ms);
 }
@@ -55,7 +55,8 @@ void AddressKeeper::NoteOrphanedZones(const pb::FrontEndsResult& answer) {
 
 void AddressKeeper::Divide(const pb::FrontEndsResult& answer,
                            const std::vector<std::string>& addresses,
-                           const AddressesByZone& foreign, int64_t now_ms) {
+                           const AddressesByZone& foreign, const std::set<std::string>& unused,
+                           int64_t now_ms) {
   std::vector<uint64_t> front_ends;
   for (const pb::FrontEnd& each : answer.front_ends()) front_ends.push_back(each.id());
   std::set<std::string> ours;
@@ -79,6 +80,10 @@ void AddressKeeper::Divide(const pb::FrontEndsResult& answer,
       holding.other_since_ms = now_ms;
     }
   }
+  std::vector<std::string> to_probe = missing;
+  std::erase_if(to_probe, [&](const std::string& address) { return !unused.contains(address); });
+  const std::set<std::string> withheld = detector_.Withhold(to_probe, *host_, now_ms);
+  std::erase_if(missing, [&](const std::string& address) { return withheld.contains(address); });
   if (!missing.empty()) {
     const std::vector<std::string> taken = host_->Take(missing);
     for (const std::string& address : taken) held_[address] = {.taken_ms = now_ms};

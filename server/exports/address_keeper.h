@@ -19,6 +19,7 @@
 
 #include "common/clock.h"
 #include "proto/metadata.pb.h"
+#include "server/exports/conflict_detector.h"
 #include "server/exports/host_addresses.h"
 
 namespace openefs::nfs4 {
@@ -44,14 +45,16 @@ class AddressKeeper {
 
   // The system group has answered a heartbeat. `addresses`: of all mount targets of the zone, whose
   // connections are accepted here as soon as they come. `foreign`: the same for other zones.
+  // Those in `unused` are taken only if no other machine has them.
   using AddressesByZone = std::map<std::string, std::vector<std::string>>;
   void Take(const pb::FrontEndsResult& answer, const std::vector<std::string>& addresses,
-            const AddressesByZone& foreign = {});
+            const AddressesByZone& foreign = {}, const std::set<std::string>& unused = {});
 
   // Whether this host can be a holder of addresses now. Any thread.
   bool MayHold() const { return host_->IsReachable(); }
 
   size_t held() const { return held_.size(); }
+  std::vector<std::string> conflicts() const { return detector_.conflicts(); }
   // When nobody is served any more.
   void DropAll();
 
@@ -63,7 +66,7 @@ class AddressKeeper {
 
   void NoticeLapse(int64_t now_ms);
   void Divide(const pb::FrontEndsResult& answer, const std::vector<std::string>& addresses,
-              const AddressesByZone& foreign, int64_t now_ms);
+              const AddressesByZone& foreign, const std::set<std::string>& unused, int64_t now_ms);
   void NoteOrphanedZones(const pb::FrontEndsResult& answer);
   void HandOver(int64_t now_ms);
   void Renew(int64_t now_ms);
@@ -79,6 +82,7 @@ class AddressKeeper {
   // back.
   std::set<std::string> lapsed_;
   int64_t renewed_ms_ = 0;
+  ConflictDetector detector_;
   std::map<std::string, std::vector<uint64_t>> standbys_;  // by orphaned zone
 };
 

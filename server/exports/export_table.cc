@@ -115,6 +115,10 @@ pb::Maintenance ExportTable::Maintenance() const {
   return FindRecord<pb::Maintenance>(records_, efs_keys::Maintenance()).value_or(pb::Maintenance());
 }
 
+pb::EfsSettings ExportTable::Settings() const {
+  return FindRecord<pb::EfsSettings>(records_, efs_keys::Settings()).value_or(pb::EfsSettings());
+}
+
 pb::EfsNetwork ExportTable::Network() const {
   return FindRecord<pb::EfsNetwork>(records_, efs_keys::Network()).value_or(pb::EfsNetwork());
 }

@@ -56,6 +56,7 @@ class ExportTable final : public ExportSource {
   bool IsInTouch() const;
   // The hosts in maintenance, as last heard of.
   pb::Maintenance Maintenance() const;
+  pb::EfsSettings Settings() const;
   // As RecordWatcher's.
   void Stop();
   void Join() { records_.Join(); }

@@ -31,6 +31,11 @@ class HostAddresses {
   // Tells the network again where they are: somebody else may have said otherwise in between.
   virtual void Announce(const std::vector<std::string>& addresses) = 0;
   virtual void Drop(const std::vector<std::string>& addresses) = 0;
+
+  // Asks the network who has them, and claims none.
+  virtual void Probe(const std::vector<std::string>&) {}
+  // The addresses that other machines have used in ARP packets since the last call.
+  virtual std::vector<std::string> HeardAddresses() { return {}; }
 };
 
 // On a network interface, such as "eth0". An error says what is missing: the interface, or the

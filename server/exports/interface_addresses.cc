@@ -88,6 +88,28 @@ class InterfaceAddresses final : public HostAddresses {
 
   // RFC 5227 2.3: whoever knows the address learns at which host it is now.
   void Announce(const std::vector<std::string>& addresses) override {
+    Broadcast(addresses, /*claims=*/true);
+  }
+
+  void Probe(const std::vector<std::string>& addresses) override {
+    Broadcast(addresses, /*claims=*/false);
+  }
+
+  std::vector<std::string> HeardAddresses() override {
+    constexpr size_t kMostPackets = 10'000;  // more than the socket's buffer holds
+    std::vector<std::string> heard;
+    ether_arp packet = {};
+    while (heard.size() < kMostPackets &&
+           ::recv(packets_.fd(), &packet, sizeof packet, MSG_DONTWAIT) > 0) {
+      char text[INET_ADDRSTRLEN] = {};
+      heard.emplace_back(::inet_ntop(AF_INET, packet.arp_spa, text, sizeof text));
+    }
+    return heard;
+  }
+
+ private:
+  // RFC 5227 2.1.1: a probe is an announcement without the sender's address.
+  void Broadcast(const std::vector<std::string>& addresses, bool claims) {
     sockaddr_ll self = {};
     self.sll_family = AF_PACKET;
     self.sll_protocol = htons(ETH_P_ARP);
@@ -100,14 +122,14 @@ class InterfaceAddresses final : public HostAddresses {
     sockaddr_ll everybody = self;
     std::memset(everybody.sll_addr, 0xff, ETH_ALEN);
     for (const std::string& address : addresses) {
-      const ether_arp packet = Announcement(self.sll_addr, address);
+      ether_arp packet = Announcement(self.sll_addr, address);
+      if (!claims) std::memset(packet.arp_spa, 0, sizeof packet.arp_spa);
       // One that is lost is said again soon.
       (void)::sendto(packets_.fd(), &packet, sizeof packet, 0,
                      reinterpret_cast<const sockaddr*>(&everybody), sizeof everybody);
     }
   }
 
- private:
   struct Outcome {
     std::set<std::string> refused;
     int error = 0;  // of one of them; EEXIST only if there is no other
@@ -200,7 +222,7 @@ class InterfaceAddresses final : public HostAddresses {
   // Who has put an address there: "eth0:efs" in `ip address show`.
   const std::string label_ = interface_.substr(0, IFNAMSIZ - sizeof ":efs") + ":efs";
   const Socket kernel_{AF_NETLINK, SOCK_RAW, NETLINK_ROUTE};
-  const Socket packets_{AF_PACKET, SOCK_DGRAM, 0};  // receives nothing
+  const Socket packets_{AF_PACKET, SOCK_DGRAM, 0};  // receives ARP from the first broadcast on
   int last_error_ = 0;
 };
 

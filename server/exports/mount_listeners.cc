@@ -94,6 +94,17 @@ std::map<std::string, std::vector<std::string>> MountListeners::Addresses() cons
   return addresses;
 }
 
+std::set<std::string> MountListeners::NewAddresses(
+    const std::set<std::string>& except_zones) const {
+  std::set<std::string> addresses;
+  MutexLock lock(mu_);
+  for (const auto& [key, target] : served_) {
+    if (target.state() == pb::EFS_CREATING && !except_zones.contains(target.zone()))
+      addresses.insert(target.address());
+  }
+  return addresses;
+}
+
 MountListeners::Outcome MountListeners::Serve(const metadata::Record& record) {
   pb::EfsMountTarget target;
   if (!target.ParseFromString(record.value)) return Outcome::kElsewhere;
@@ -117,7 +128,7 @@ MountListeners::Outcome MountListeners::Serve(const metadata::Record& record) {
 // False: that is known.
 bool MountListeners::NoteServed(const std::string& key, const pb::EfsMountTarget& target) {
   MutexLock lock(mu_);
-  return served_.emplace(key, target).second;
+  return served_.insert_or_assign(key, target).second;
 }
 
 MountListeners::Outcome MountListeners::SayAvailable(const metadata::Record& record,

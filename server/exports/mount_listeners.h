@@ -39,6 +39,9 @@ class MountListeners {
 
   // Those that are listened on, by zone. Any thread.
   std::map<std::string, std::vector<std::string>> Addresses() const ABSL_LOCKS_EXCLUDED(mu_);
+  // Those of them whose mount targets are not available yet. Any thread.
+  std::set<std::string> NewAddresses(const std::set<std::string>& except_zones) const
+      ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
   enum class Outcome { kServed, kElsewhere, kAgain };

@@ -4,8 +4,11 @@
 #include <ifaddrs.h>
 #include <netinet/in.h>
 
+#include <algorithm>
+#include <bit>
 #include <memory>
 
+#include "absl/strings/str_cat.h"
 #include "common/address_pool.h"
 #include "common/log.h"
 #include "proto/efs_keys.h"
@@ -22,20 +25,30 @@ in_addr_t Ipv4BitsOf(const sockaddr* address) {
 
 }  // namespace
 
-bool IsOnLink(const std::string& interface, const std::string& cidr) {
-  const AddressPool pool(cidr);
+std::vector<std::string> NetworksOf(const std::string& interface) {
+  constexpr size_t kMostNetworks = 64;  // a heartbeat has a limited size
+  std::vector<std::string> networks;
   ifaddrs* all = nullptr;
-  if (pool.size() == 0 || ::getifaddrs(&all) != 0) return false;
+  if (::getifaddrs(&all) != 0) return networks;
   const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(all, &::freeifaddrs);
-  const in_addr_t first = ::inet_addr(pool.At(0).c_str());
-  const in_addr_t last = ::inet_addr(pool.At(pool.size() - 1).c_str());
   for (const ifaddrs* entry = all; entry != nullptr; entry = entry->ifa_next) {
     const bool is_ipv4 = entry->ifa_addr != nullptr && entry->ifa_addr->sa_family == AF_INET;
     if (!is_ipv4 || entry->ifa_netmask == nullptr || entry->ifa_name != interface) continue;
-    const in_addr_t own = Ipv4BitsOf(entry->ifa_addr);
-    if ((((own ^ first) | (own ^ last)) & Ipv4BitsOf(entry->ifa_netmask)) == 0) return true;
+    const in_addr_t mask = Ipv4BitsOf(entry->ifa_netmask);
+    const in_addr_t base = Ipv4BitsOf(entry->ifa_addr) & mask;
+    char text[INET_ADDRSTRLEN] = {};
+    const std::string network =
+        absl::StrCat(::inet_ntop(AF_INET, &base, text, sizeof text), "/", std::popcount(mask));
+    if (networks.size() < kMostNetworks && std::ranges::count(networks, network) == 0)
+      networks.push_back(network);
   }
-  return false;
+  return networks;
+}
+
+bool IsOnLink(const std::string& interface, const std::string& cidr) {
+  return std::ranges::any_of(NetworksOf(interface), [&](const std::string& network) {
+    return AddressPool(cidr).IsWithin(network);
+  });
 }
 
 void StandbyZones::Update(const std::vector<metadata::Record>& changed) {
@@ -58,8 +71,15 @@ void StandbyZones::Update(const std::vector<metadata::Record>& changed) {
     Log(LogLevel::kInfo, on_link ? "server.zone_standby" : "server.zone_in_other_network",
         {{"zone", subnet.zone()}, {"subnet", subnet.cidr()}, {"interface", interface_}});
   }
+  std::vector<std::string> networks = NetworksOf(interface_);
   MutexLock lock(mu_);
   zones_ = std::move(zones);
+  networks_ = std::move(networks);
+}
+
+std::vector<std::string> StandbyZones::networks() const {
+  MutexLock lock(mu_);
+  return networks_;
 }
 
 std::vector<std::string> StandbyZones::zones() const {

@@ -15,6 +15,9 @@
 
 namespace openefs::nfs4 {
 
+// The first few IPv4 networks of `interface`, as CIDR blocks.
+std::vector<std::string> NetworksOf(const std::string& interface);
+
 // Whether all mount target addresses of `cidr` lie in one IPv4 network of `interface`.
 bool IsOnLink(const std::string& interface, const std::string& cidr);
 
@@ -29,6 +32,7 @@ class StandbyZones {
 
   // Thread-safe.
   std::vector<std::string> zones() const;
+  std::vector<std::string> networks() const;
 
  private:
   const std::string own_zone_;
@@ -42,6 +46,7 @@ class StandbyZones {
 
   mutable Mutex mu_;
   std::vector<std::string> zones_ ABSL_GUARDED_BY(mu_);
+  std::vector<std::string> networks_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace openefs::nfs4

@@ -66,15 +66,21 @@ uint32_t WireType(pb::FileType type) {
   }
 }
 
-Capacity SpaceOf(const pb::Attributes& attributes) {
-  const uint64_t left = kTotalSpaceBytes - std::min(attributes.fs_bytes_used(), kTotalSpaceBytes);
-  return QuotaCapacity(attributes, &pb::QuotaAmount::bytes)
-      .value_or(Capacity{kTotalSpaceBytes, left, left});
+// File systems share the free space, so each one's size is what it uses plus that, as on ZFS.
+Capacity SpaceOf(const AttributeSource& source) {
+  const uint64_t used = std::min(source.attributes.fs_bytes_used(), kTotalSpaceBytes);
+  const auto fits =
+      source.free_space == nullptr ? std::nullopt : source.free_space->BytesIn(source.zone);
+  const uint64_t left = std::min(kTotalSpaceBytes - used, fits.value_or(UINT64_MAX));
+  Capacity capacity = QuotaCapacity(source.attributes, &pb::QuotaAmount::bytes)
+                          .value_or(Capacity{used + left, left, left});
+  if (fits) capacity.available = std::min(capacity.available, *fits);
+  return capacity;
 }
 
 // Without a quota `df -i` shows zeros, as on EFS.
-Capacity FilesOf(const pb::Attributes& attributes) {
-  return QuotaCapacity(attributes, &pb::QuotaAmount::files).value_or(Capacity());
+Capacity FilesOf(const AttributeSource& source) {
+  return QuotaCapacity(source.attributes, &pb::QuotaAmount::files).value_or(Capacity());
 }
 
 // ---- the table
@@ -142,7 +148,7 @@ void EncodeRawDevice(const AttributeSource& source, xdr::Writer& writer) {
 }
 template <auto capacity_of, auto member>
 void EncodeCapacity(const AttributeSource& source, xdr::Writer& writer) {
-  writer.U64(capacity_of(source.attributes).*member);
+  writer.U64(capacity_of(source).*member);
 }
 void EncodeTimeDelta(const AttributeSource&, xdr::Writer& writer) {
   writer.I64(0);

@@ -9,6 +9,7 @@
 #include "proto/metadata.pb.h"
 #include "proto/nfs4.h"
 #include "server/nfs4/file_handle.h"
+#include "server/nfs4/free_space.h"
 #include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
@@ -61,6 +62,8 @@ struct AttributeSource {
   HandleRealm handle_realm;  // of the export
   uint32_t lease_seconds = 0;
   uint32_t minor_version = 1;  // attributes of later ones are left out
+  const FreeSpace* free_space = nullptr;
+  std::string_view zone = {};  // of the export
 };
 
 // Writes a fattr4 of those of `wanted` that can be read; others are left out, as GETATTR and

@@ -11,6 +11,7 @@
 #include "proto/cluster.pb.h"
 #include "server/nfs4/attributes.h"
 #include "server/nfs4/file_handle.h"
+#include "server/nfs4/free_space.h"
 #include "server/nfs4/gated_clients.h"
 #include "server/nfs4/load.h"
 #include "server/nfs4/name_clashes.h"
@@ -39,6 +40,7 @@ class Services {
   datastore::BlobClient& blobs() { return blobs_; }
   ReadAhead& read_ahead() { return read_ahead_; }
   Load& load() { return load_; }
+  FreeSpace& free_space() { return free_space_; }
   NameClashes& name_clashes() { return name_clashes_; }
   RepeatedOpens& repeated_opens() { return repeated_opens_; }
   SpilledFiles& spilled_files() { return spilled_files_; }
@@ -89,6 +91,7 @@ class Services {
   const FileHandleCodec handles_;
   const std::unique_ptr<SessionTable> sessions_;
 
+  FreeSpace free_space_;
   NameClashes name_clashes_;
   RepeatedOpens repeated_opens_;
   SpilledFiles spilled_files_{clock_};

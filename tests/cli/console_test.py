@@ -244,13 +244,24 @@ class ConsoleTest(unittest.TestCase):
         self.browser.find_element(By.ID, "resource").send_keys("no-such-name" + Keys.ENTER)
         self.see("No events.")
 
+    def test_a_restriction_is_told_and_its_command_audited(self):
+        self.open_new("restricted", "Tags")
+        self.dev.run("fs", "update", "restricted", "--allow", "10.0.1.0/24", "--read-only")
+        self.dev.run("notices", "set", "--webhook", "file:///secret-4711")
+        self.open_tab("Overview")
+        self.see("Clients in 10.0.1.0/24 can mount it read-only, also as root.")
+        self.click("//nav[@aria-label='Pages']/a[.='Audit log']")
+        self.see("allow=10.0.1.0/24", "[aria-label='Events']")
+        self.see("webhook=(hidden)", "[aria-label='Events']")
+        self.assertNotIn("secret-4711", self.browser.page_source)
+
     def test_a_lock_is_found_and_its_holder_evicted(self):
         _, target = self.open_new("locked", "Locks")
         self.see("No client has a lease.")
         holder = Client((target["IpAddress"], self.dev.nfs_port))
-        holder.lock(*holder.open(holder.mount(), "<i>held"))
-        self.browser.find_element(By.ID, "locked-file").send_keys("/<i>held" + Keys.ENTER)
-        self.see("/<i>held lock for write, bytes 0 to 99", "[aria-label='Locks and open files']")
+        holder.lock(*holder.open(holder.mount(), "<i>held\u202e"))
+        self.browser.find_element(By.ID, "locked-file").send_keys("/<i>held\u202e" + Keys.ENTER)
+        self.see(r"/<i>held\u202e lock for write, bytes 0 to 99", "[aria-label='Locks and open files']")
         self.fill_in("Evict")
         self.see("Nothing is held.")
         self.assert_quiet()
@@ -260,7 +271,7 @@ class ConsoleTest(unittest.TestCase):
         self.press("Start recording")
         self.press("Turn on", "dialog")
         self.see("Recording, up to 64 MiB.")
-        names = (b"<i>%d" % number for number in range(10**6))
+        names = (f"<i>\u202e{number}".encode() for number in range(10**6))
 
         def is_recorded():
             with self.mount(target) as client:
@@ -268,7 +279,7 @@ class ConsoleTest(unittest.TestCase):
             return "create" in self.dev.run("fs", "audit", "watched").stdout
         dev.wait(is_recorded)
         self.browser.find_element(By.ID, "path").send_keys("/" + Keys.ENTER)
-        self.see("/<i>", "[aria-label='File events']")
+        self.see(r"/<i>\u202e", "[aria-label='File events']")
         self.browser.find_element(By.ID, "path").send_keys("other" + Keys.ENTER)
         self.see("No events.")
 
@@ -403,13 +414,13 @@ class ConsoleTest(unittest.TestCase):
         self.see("photos", "h1")
         for zone in ("az-a", "az-b", "az-c"):
             self.see("mount -t nfs4 ", f".zone-line:nth-child({ord(zone[-1]) - ord('a') + 1})")
-            self.assertRegex(self.command_in(zone), rf"port={self.dev.nfs_port}.* 127\.\d+\.\d+\.\d+:/ /mnt$")
+            self.assertRegex(self.command_in(zone), rf"port={self.dev.nfs_port}.* 127\.\d+\.\d+\.\d+:/ /mnt/efs/[\w-]+$")
         self.see("encrypted", ".facts")
         self.assertTrue(json.loads(self.dev.run("fs", "describe", "photos", "--json").stdout)["Encrypted"])
         self.see(re.search(r"^dns +(\S+)", self.dev.run("fs", "describe", "photos").stdout, re.MULTILINE)[1])
         self.press("Copy the command for az-b")
         self.see("Copied", ".zone-line")
-        address = re.search(r"(\S+):/ /mnt$", self.command_in("az-b")).group(1)
+        address = re.search(r"(\S+):/ /mnt/efs/[\w-]+$", self.command_in("az-b")).group(1)
         with socket.create_connection((address, self.dev.nfs_port), timeout=10):
             pass
         self.click("//label[normalize-space()='TLS']")
@@ -444,7 +455,7 @@ class ConsoleTest(unittest.TestCase):
         self.see("One Zone, in az-b", ".facts")
         self.see("2.1 TiB", ".figure")
         self.see("mount -t nfs4 ", ".zone-line:only-child")
-        with self.dev.load(re.search(r"(\S+):/ /mnt$", self.command_in("az-b")).group(1)):
+        with self.dev.load(re.search(r"(\S+):/ /mnt/efs/[\w-]+$", self.command_in("az-b")).group(1)):
             self.press("Change mode")
             self.choose("mode", "Provisioned")
             self.browser.find_element(By.ID, "mibps").send_keys("120.25" + Keys.ENTER)
@@ -532,6 +543,9 @@ class ConsoleTest(unittest.TestCase):
         self.see("in service", ".zone-card")
         self.see("the probe took", ".zone-card")
         self.see("Repair: nothing to repair")
+        self.see("fills first", "[aria-label='Storage']")
+        self.see("az-c/metadata metadata/3", "[aria-label='Disks']")
+        self.assertEqual(len(self.browser.find_elements(By.CSS_SELECTOR, "[aria-label='Disks'] meter")), 9)
         self.see("Healthy", ".verdict")
         self.see("Data: at risk. All copies are on one host.", ".verdict")
         self.see("openefs cluster backup-keys", ".verdict")

@@ -10,6 +10,7 @@ import shutil
 import ssl
 import struct
 import threading
+import time
 import unittest
 
 from control_plane import KUBE, ROOT, Refused, Release, api, checked, find, is_ready, run, wait_for
@@ -270,6 +271,39 @@ class ThreeZones(ChartCase):
         api("DELETE", f"{self.release.path}/pods/{name}")
         wait_for(lambda: NODES.pod(name) is not before and "agent" in NODES.pod(name).processes, name + " runs again")
         return NODES.pod(name)
+
+
+class OnePod(ChartCase):
+    def restart_with(self, **values):
+        old = NODES.pod("openefs-0")
+        self.release.apply(**values)
+        api("DELETE", f"{self.release.path}/pods/openefs-0")
+        wait_for(lambda: NODES.pod("openefs-0") is not old and "agent" in NODES.pod("openefs-0").processes, "the pod runs again")
+
+    def test_the_mirror_replaces_a_lost_host_path(self):
+        self.mount_disks("/mnt/disk1")
+        self.release.apply(disks=["/mnt/disk1"])
+        self.await_healthy("at risk")
+        volume = Volume(self.release, NODES)
+        volume.check("openefs-0")
+        written = time.monotonic()
+
+        def is_mirrored():
+            asked, mirror = time.monotonic(), self.status()["metadata_nodes"][0].get("mirror", {})
+            return mirror.get("state") == "following" and asked - mirror["lag_ms"] / 1000 > written
+        wait_for(is_mirrored, "the mirror has that write")
+
+        NODES.cut_power("openefs-0")
+        shutil.rmtree(NODES.root(NODES.pod("openefs-0").spec["nodeName"]) / HOST_PATH)
+        NODES.restore_power("openefs-0")
+        refusing = wait_for(lambda: "cluster recover" in NODES.pod("openefs-0").log("metadata") and NODES.pod("openefs-0"), "a refusal")
+        self.restart_with(stopMetadataOf="openefs-0")
+        refusing.restarts = 0
+        NODES.pod("openefs-0").execute("openefs", "cluster", "recover", "--yes")
+        self.restart_with(stopMetadataOf="")
+        self.await_healthy("at risk")
+        volume.check("openefs-0")
+        checked("the only pod has every file again")
 
 
 class Growth(ChartCase):

@@ -17,6 +17,8 @@ std::optional<ApiError> SetSecurityGroups(const Call& call, pb::EfsMountTarget* 
   const std::vector<std::string> named = call.input.Texts("SecurityGroups");
   std::set<std::string> groups(named.begin(), named.end());
   mount_target->set_default_group_named(groups.contains(DefaultSecurityGroupId(account)));
+  const std::string own = OwnSecurityGroupId(mount_target->file_system());
+  if (groups.empty() && FindSecurityGroup(call.records, account, own)) groups.insert(own);
   if (groups.empty()) groups.insert(DefaultSecurityGroupId(account));
   const uint32_t most = call.services.limits.security_groups;
   if (groups.size() > most) {

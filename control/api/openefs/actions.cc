@@ -109,6 +109,8 @@ std::optional<ApiError> RefuseOthers(const Caller& caller, const char* privilege
 
 const std::vector<ApiAction>& OpenefsActions() {
   static const auto* actions = new std::vector<ApiAction>(WithSnapshotActions({
+      Action<api::DescribeAccess, kOneFileSystem>(
+          "DescribeAccess", "GET", "/openefs/2026-12-01/file-systems/{FileSystemId}/access"),
       Action<api::DescribeActivity, kAnyFileSystem>("DescribeActivity", "GET",
                                                     "/openefs/2026-12-01/activity"),
       Action<api::DescribeClients, kAnyFileSystem>("DescribeClients", "GET",

@@ -11,6 +11,7 @@ namespace openefs::control::api {
 ApiResult CopyFileSystem(const efs::Call& call);
 ApiResult DeleteQuota(const efs::Call& call);
 ApiResult DeleteUnusedFileSystem(const efs::Call& call);
+ApiResult DescribeAccess(const efs::Call& call);
 ApiResult DescribeActivity(const efs::Call& call);
 ApiResult DescribeClients(const efs::Call& call);
 ApiResult DescribeCluster(const efs::Call& call);

@@ -10,9 +10,14 @@ namespace openefs::nfs4 {
 
 // `attributes` must outlive it.
 inline AttributeSource SourceOf(const CompoundContext& context, const pb::Attributes& attributes) {
-  const Services& services = *context.services;
-  return {attributes, services.handles(), context.exported->handle_realm, services.lease_seconds(),
-          context.minor_version};
+  Services& services = *context.services;
+  return {attributes,
+          services.handles(),
+          context.exported->handle_realm,
+          services.lease_seconds(),
+          context.minor_version,
+          &services.free_space(),
+          context.exported->zone};
 }
 
 }  // namespace openefs::nfs4

@@ -10,6 +10,8 @@
 #include "common/blob_ids.h"
 #include "control/groups/leader_evacuation.h"
 #include "control/maintenance/host_window.h"
+#include "control/membership/loss_check.h"
+#include "control/nodes/readiness.h"
 #include "control/status/planned_outage.h"
 #include "control/status/verdict.h"
 #include "tests/control/fakes.h"
@@ -111,6 +113,60 @@ TEST_CASE("maintenance: a host may stop only if the others keep every quorum") {
   }
   CHECK_THAT(scene.Blockers(1), Contains("would have no quorum"));
   CHECK(scene.Assess(3).safe());
+}
+
+TEST_CASE("every command that stops a node answers alike, for every fault of another voter") {
+  struct Fault {
+    const char* name;
+    void (*cause)(HostsScene&);
+    bool may_stop;
+    bool may_revoke;  // a stolen host goes even if the others have to wait then
+  };
+  const Fault faults[] = {
+      {"none", [](HostsScene&) {}, true, true},
+      {"silent", [](HostsScene& s) { s.metadata_nodes.erase(3); }, false, false},
+      {"failed", [](HostsScene& s) { s.metadata_nodes[3].set_failure("log"); }, false, false},
+      {"emptied", [](HostsScene& s) { s.metadata_nodes[3].clear_groups(); }, false, false},
+      {"quarantined",
+       [](HostsScene& s) { s.metadata_nodes[3].mutable_groups(1)->set_rebuild("damaged"); }, false,
+       false},
+      {"sick disk", [](HostsScene& s) { s.metadata_nodes[3].set_sick_disk("hung"); }, false, true},
+      {"needs a snapshot", [](HostsScene& s) { s.leaders[1].add_need_snapshot(3); }, false, true},
+      {"far behind",
+       [](HostsScene& s) {
+         s.leaders[1].set_commit_index(100'000);
+         (*s.leaders[1].mutable_match_index())[3] = 5;
+       },
+       false, true},
+      {"broken link",
+       [](HostsScene& s) {
+         s.metadata_nodes[2].mutable_peers(0)->set_connected(false);
+         s.metadata_nodes[3].mutable_peers(1)->set_connected(false);
+       },
+       false, true},
+  };
+  for (const Fault& fault : faults) {
+    HostsScene scene;
+    fault.cause(scene);
+    for (auto& replica : *scene.metadata_nodes[1].mutable_groups()) {
+      replica = scene.leaders[replica.group()];
+      replica.set_is_leader(true);
+    }
+    // The node that has the fault may always go.
+    for (const NodeId node : {1, 3}) {
+      CAPTURE(fault.name, node);
+      const bool may_stop = fault.may_stop || node == 3;
+      CHECK(scene.Assess(node).safe() == may_stop);
+      CHECK(CheckReplicaMayRestart(scene.metadata_nodes, node).ok() == may_stop);
+      CHECK(CheckReplicaMayLeave(scene.metadata_nodes, node).ok() == may_stop);
+      std::string warning;
+      const bool may_revoke = CheckQuorumsWithout(scene.metadata_nodes, scene.state,
+                                                  {{Role::kMetadata, node}}, &warning)
+                                  .ok();
+      CHECK(may_revoke == (fault.may_revoke || node == 3));
+      CHECK((may_revoke && warning.empty()) == may_stop);
+    }
+  }
 }
 
 TEST_CASE("maintenance: a quorum needs a leader, links, and both sides of a joint configuration") {

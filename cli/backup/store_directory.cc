@@ -1,0 +1,97 @@
+#include "cli/backup/store_directory.h"
+
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "cli/host/drop_in.h"
+#include "cli/host/host_roles.h"
+#include "cli/host/start_roles.h"
+#include "cli/host/units.h"
+#include "cli/output/notice.h"
+#include "common/assign_or_return.h"
+#include "common/files.h"
+#include "common/paths.h"
+#include "common/return_if_error.h"
+#include "control/object_store/descriptor.h"
+
+namespace openefs::cli {
+namespace {
+
+std::vector<HostRole> RolesBeside(const std::string& config) {
+  const std::string directory = std::filesystem::path(config).parent_path();
+  if (directory.empty()) return {};
+  return ReadHostRoles(directory).value_or(std::vector<HostRole>());
+}
+
+// As the mount point of a new disk is.
+bool IsUnusedDirectory(const std::string& path) {
+  std::error_code error;
+  const std::filesystem::directory_iterator entries(path, error);
+  return !error && std::all_of(begin(entries), end(entries), [](const auto& entry) {
+    return entry.path().filename() == "lost+found";
+  });
+}
+
+// A missing parent is an error, because it may be a file system that is not mounted.
+absl::Status MakeStoreDirectory(const std::string& path) {
+  const bool is_new = ::mkdir(path.c_str(), 0700) == 0;
+  if (!is_new && errno != EEXIST) return control::SystemCallError(path);
+  const passwd* const user = ::geteuid() == 0 ? ::getpwnam("openefs") : nullptr;
+  // A share may refuse this and still let that user write. The trial of the store tells.
+  if (user != nullptr && IsUnusedDirectory(path) &&
+      ::chown(path.c_str(), user->pw_uid, user->pw_gid) != 0 && is_new)
+    return control::SystemCallError(path);
+  return is_new ? SyncDirectory(path + "/..") : absl::OkStatus();
+}
+
+// Systemd binds a writable path that is no mount point. That would keep the disk mounted for the
+// control node after the operator has unmounted or replaced it, and backups would go astray. The
+// disks of the system and of the nodes stay mounted, and the rest of them stays read-only.
+std::string WritablePathFor(const std::string& store, const std::vector<HostRole>& roles) {
+  const uint64_t volume = VolumeIdOf(store);
+  const auto is_on_it = [&](const HostRole& role) {
+    return VolumeIdOf(role.config.data_dir) == volume;
+  };
+  std::error_code error;
+  std::filesystem::path top = std::filesystem::canonical(store, error);
+  if (error || volume == VolumeIdOf("/") || std::ranges::any_of(roles, is_on_it)) return store;
+  while (VolumeIdOf(top.parent_path()) == volume) top = top.parent_path();
+  return top;
+}
+
+}  // namespace
+
+absl::Status PrepareStoreDirectory(const std::string& path, const std::string& config) {
+  const HostOptions host;
+  const std::vector<HostRole> roles = RolesBeside(config);
+  const HostRole* const node = FindHostRole(roles, Role::kControl);
+  if (node == nullptr || !UnitsAreMeant(host) || !LiesIn(config, host.config_dir) ||
+      ::geteuid() != 0)
+    return MakeStoreDirectory(path);
+  OPENEFS_RETURN_IF_ERROR(CheckUnitsCanSee(path));
+  OPENEFS_RETURN_IF_ERROR(MakeStoreDirectory(path));
+  if (LiesIn(path, "/var/backups")) return absl::OkStatus();  // the unit itself allows that
+  OPENEFS_RETURN_IF_ERROR(AllowBackupDirectory(*node, WritablePathFor(path, roles)));
+  OPENEFS_RETURN_IF_ERROR(ReloadUnits());
+  if (StateOf(node->Unit()) == UnitState::kStopped) return absl::OkStatus();
+  PrintNotice("Restarting this host's control node, so that it may write to " + path + ".");
+  OPENEFS_RETURN_IF_ERROR(RestartUnit(node->Unit()));
+  return AwaitRole(host, *node);
+}
+
+void WarnOfSharedDisk(const std::string& path, const std::string& config) {
+  for (const HostRole& role : RolesBeside(config)) {
+    if (VolumeIdOf(role.config.data_dir) != VolumeIdOf(path)) continue;
+    return PrintNotice(absl::StrCat("warning: ", path, " is on the same disk as ",
+                                    role.config.data_dir,
+                                    ". Backups can fill that disk, and are lost with it."));
+  }
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,17 @@
+// Makes a directory of this host fit to be a backup store.
+#pragma once
+
+#include <string>
+
+#include "absl/status/status.h"
+
+namespace openefs::cli {
+
+// Creates it for the user of the package's services. If `config` is that of a packaged host, it
+// lets the control node's unit write there, which restarts that node. Errors are one line.
+absl::Status PrepareStoreDirectory(const std::string& path, const std::string& config);
+
+// Says on standard error if it shares a disk with a node of this host.
+void WarnOfSharedDisk(const std::string& path, const std::string& config);
+
+}  // namespace openefs::cli

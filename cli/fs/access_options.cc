@@ -1,0 +1,61 @@
+#include "cli/fs/access_options.h"
+
+#include <boost/asio/ip/network_v4.hpp>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "cli/connection/efs_command.h"
+#include "common/assign_or_return.h"
+#include "common/ip_range.h"
+
+namespace openefs::cli {
+namespace {
+
+// A CLI11 transform: "10.0.1.7" becomes "10.0.1.7/32", and "10.0.1.7/24" becomes "10.0.1.0/24".
+std::string ParseAllowedNetwork(std::string& text) {
+  absl::StripAsciiWhitespace(&text);
+  boost::system::error_code error;
+  const auto network =
+      boost::asio::ip::make_network_v4(absl::StrContains(text, '/') ? text : text + "/32", error);
+  if (error || !IpRange::Parse(text))
+    return "'" + text + "' is not an IPv4 address, or a network such as 10.0.1.0/24";
+  if (network.prefix_length() < 8 && network != network.canonical())  // /2 for /24
+    return "'" + text + "' would admit all of " + network.canonical().to_string();
+  text = network.canonical().to_string();
+  return "";
+}
+
+void AddOppositeFlags(CLI::App& command, const char* on, const char* on_help, const char* off,
+                      const char* off_help, std::optional<bool>* value) {
+  const auto add = [&](const char* flag, const char* help, bool meaning) {
+    return command
+        .add_flag_callback(
+            flag, [value, meaning] { *value = meaning; }, help)
+        ->disable_flag_override();
+  };
+  CLI::Option* const first = add(on, on_help, true);
+  add(off, off_help, false)->excludes(first);
+}
+
+}  // namespace
+
+void AddAccessOptions(CLI::App& command, control::Restrictions* restrictions) {
+  command
+      .add_option("--allow", restrictions->networks,
+                  "The only networks and addresses that may mount it, such as "
+                  "10.0.1.0/24,10.0.2.7. They replace the security groups of its mount targets")
+      ->allow_extra_args(false)
+      ->delimiter(',')
+      ->transform(CLI::Validator(ParseAllowedNetwork, "NETWORK"));
+  AddOppositeFlags(command, "--read-only", "Let no client write", "--read-write",
+                   "Undo --read-only", &restrictions->read_only);
+  AddOppositeFlags(command, "--root-squash", "Treat the clients' root as the user nobody",
+                   "--no-root-squash", "Undo --root-squash", &restrictions->root_squash);
+}
+
+absl::StatusOr<std::string> AccessSummaryOf(EfsCalls& calls, const std::string& id) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto access, calls.Call("DescribeAccess", {{"FileSystemId", id}}));
+  return TextOf(access, "Summary");
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,33 @@
+// Who can mount a file system, in the terms of an NFS export. They are stored as an ordinary
+// security group and policy. Calls block; errors are one line.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "metadata/client/record_store.h"
+#include "proto/efs.pb.h"
+
+namespace openefs::control {
+
+// What is empty stays as it is.
+struct Restrictions {
+  std::vector<std::string> networks;  // IPv4 CIDR blocks
+  std::optional<bool> read_only;
+  std::optional<bool> root_squash;
+
+  bool empty() const { return networks.empty() && !read_only && !root_squash; }
+};
+
+// The networks replace the security groups of its mount targets, except those that a user has
+// chosen for an access point. Idempotent.
+absl::Status RestrictFileSystem(metadata::RecordStore& records, const std::string& account,
+                                const std::string& id, const Restrictions& restrictions);
+
+// "Clients in 10.0.1.0/24 can mount it read-only, and root is squashed."
+absl::StatusOr<std::string> SummarizeAccess(metadata::RecordStore& records,
+                                            const pb::EfsFileSystem& file_system);
+
+}  // namespace openefs::control

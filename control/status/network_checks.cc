@@ -1,0 +1,60 @@
+// The health checks of addresses: whether clients can reach them, and who is let in.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "control/provisioning/host_access.h"
+#include "control/status/front_end_list.h"
+#include "control/status/health_checks.h"
+#include "control/status/phrases.h"
+#include "metadata/contract/features.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::control {
+
+void HealthChecks::CheckOwnAddress() {
+  const Observation::OwnHost& own = seen_.own_host;
+  if (own.lost_address.empty()) return;
+  Add(seen_.error.ok() ? Health::kDegraded : Health::kUnavailable, DataSafety::kSafe,
+      absl::StrCat("This host no longer has the address ", own.lost_address,
+                   ", on which its roles listen."),
+      {"openefs cluster set-address " + (own.new_address.empty() ? "--help" : own.new_address),
+       "unless the host gets the old address back"});
+}
+
+void HealthChecks::CheckMountAddresses() {
+  // Before that version, an operator cannot say that a range is routed.
+  const bool can_be_settled = seen_.state.rules() >= metadata::kRulesChangedSubnets;
+  for (const pb::EfsNetwork::Subnet& subnet : seen_.network.subnets()) {
+    const std::string why = WhyRangeIsUnreachable(seen_.front_ends, subnet);
+    if (why.empty()) continue;
+    Add(can_be_settled ? Health::kDegraded : Health::kHealthy, DataSafety::kSafe, why,
+        {"openefs cluster add-subnet --help",
+         "give the zone unused addresses of that network with --replace; if a router leads to "
+         "the range, repeat it with --routed"});
+  }
+  for (const pb::EfsMountTarget& target : seen_.conflicting_targets) {
+    std::string move = "openefs mount-target create " + target.file_system();
+    if (!target.access_point().empty()) move += " --access-point " + target.access_point();
+    if (target.account() != efs_keys::kUsualAccount) move += " --account " + target.account();
+    Degrade(absl::StrCat("Mount target ", target.id(), " is not served, because another machine ",
+                         "has its address ", target.address(), "."),
+            {move, "it takes another address; keep DHCP and other machines out of the range"});
+  }
+}
+
+void HealthChecks::CheckOpenFileSystems() {
+  if (!seen_.open_file_system.empty()) {
+    Advise(absl::StrCat("The first file system, ", seen_.open_file_system,
+                        ", is open to any root that can reach a host's own address."),
+           {kCloseFirstFileSystemCommand, "its mount targets keep working"});
+  }
+  const std::set<std::string>& open = seen_.open_at_mount_targets;
+  if (open.empty()) return;
+  Advise(absl::StrCat("The mount targets of ", absl::StrJoin(open, ", "),
+                      open.size() >= kMostOpenFileSystems ? " and perhaps others" : "",
+                      " are open to every network, also for root."),
+         {"openefs fs update --help", "restrict each with --allow or --root-squash"});
+}
+
+}  // namespace openefs::control
