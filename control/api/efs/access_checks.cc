@@ -138,7 +138,7 @@ AccessCheck CheckFinder::OnMainResource() {
   if (const std::string id = IdIn("MountTargetId"); !id.empty()) {
     const auto target = records_.Find<pb::EfsMountTarget>(efs_keys::MountTarget(account_, id));
     AccessCheck check = OnFileSystem(target ? target->file_system() : "");
-    if (!target) check.if_missing = MountTargetNotFound(id);
+    if (!target || check.if_missing) check.if_missing = MountTargetNotFound(id);
     return check;
   }
   for (const char* member : {"FileSystemId", "AccessPointId", "SourceFileSystemId", "ResourceId"}) {
@@ -148,7 +148,8 @@ AccessCheck CheckFinder::OnMainResource() {
   if (const std::string token = TextIn(members_, "CreationToken"); MayNameResource(token)) {
     const std::string id = records_.FindText(efs_keys::CreationToken(account_, token));
     AccessCheck check = OnFileSystem(id);
-    if (id.empty()) check.if_missing = NoFileSystems();
+    // A deletion may end between the two reads.
+    if (id.empty() || check.if_missing) check.if_missing = NoFileSystems();
     return check;
   }
   if (members_.contains("SecurityGroup")) {

@@ -274,6 +274,16 @@ TEST_CASE("a key that is limited by a tag learns what is gone, and nothing of ot
   CHECK_FALSE(account.Succeeds(describe, "FileSystemId=fs-00000000"));
 }
 
+TEST_CASE("a file system that vanishes during a lookup by its token is no error", "[api]") {
+  TaggedAccount account;
+  account.SetPolicy(
+      {Says("Allow", "*", "*", R"({"StringEquals": {"aws:ResourceTag/team": "red"}})")});
+  const std::string key = efs_keys::FileSystem("123456789012", account.ids["$FS"]);
+  REQUIRE(account.records.Change(metadata::RecordChange().Remove(key)).value());
+  CHECK(account.Send("elasticfilesystem:DescribeFileSystems", "CreationToken=one") ==
+        R"({"FileSystems":[]})");
+}
+
 TEST_CASE("a copy is judged by its source's tags and by those of its request", "[api]") {
   const std::string copy = "openefs:CopyFileSystem";
   const std::string tagged = R"({"StringEquals": {"aws:RequestTag/team": "blue"}})";
