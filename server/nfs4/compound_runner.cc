@@ -414,7 +414,7 @@ void CompoundRunner::FinishFailed(DecodedOperation& decoded, const pb::Operation
   const bool refused_here = result.error() == pb::FS_REFUSED && refused_in_turn_ != NFS4_OK;
   const nfsstat4 status = refused_here
                               ? refused_in_turn_
-                              : ToWireStatus(result.error(), opcode, context_.minor_version);
+                              : ToReplyStatus(result.error(), opcode, context_.minor_version);
   FailResult(decoded, status, result);
 }
 

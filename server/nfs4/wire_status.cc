@@ -144,12 +144,10 @@ constexpr nfsstat4 kReaddir[] = {NFS4ERR_IO,           NFS4ERR_ACCESS,  NFS4ERR_
                                  NFS4ERR_NOFILEHANDLE, NFS4ERR_NOT_SAME};
 constexpr nfsstat4 kReadlink[] = {NFS4ERR_IO,    NFS4ERR_ACCESS,     NFS4ERR_INVAL,
                                   NFS4ERR_STALE, NFS4ERR_WRONG_TYPE, NFS4ERR_NOFILEHANDLE};
-// NOSPC is not in the RFC's list. Linux's server sends it too, and SERVERFAULT would hide the
-// cause.
-constexpr nfsstat4 kRemove[] = {
-    NFS4ERR_NOENT,        NFS4ERR_IO,          NFS4ERR_ACCESS,   NFS4ERR_NOTDIR, NFS4ERR_INVAL,
-    NFS4ERR_ROFS,         NFS4ERR_NAMETOOLONG, NFS4ERR_NOTEMPTY, NFS4ERR_STALE,  NFS4ERR_BADNAME,
-    NFS4ERR_NOFILEHANDLE, NFS4ERR_FILE_OPEN,   NFS4ERR_NOSPC};
+constexpr nfsstat4 kRemove[] = {NFS4ERR_NOENT,       NFS4ERR_IO,           NFS4ERR_ACCESS,
+                                NFS4ERR_NOTDIR,      NFS4ERR_INVAL,        NFS4ERR_ROFS,
+                                NFS4ERR_NAMETOOLONG, NFS4ERR_NOTEMPTY,     NFS4ERR_STALE,
+                                NFS4ERR_BADNAME,     NFS4ERR_NOFILEHANDLE, NFS4ERR_FILE_OPEN};
 constexpr nfsstat4 kRename[] = {
     NFS4ERR_NOENT,        NFS4ERR_IO,       NFS4ERR_ACCESS, NFS4ERR_EXIST, NFS4ERR_XDEV,
     NFS4ERR_NOTDIR,       NFS4ERR_INVAL,    NFS4ERR_NOSPC,  NFS4ERR_ROFS,  NFS4ERR_MLINK,

@@ -19,4 +19,11 @@ nfsstat4 ToWireStatus(pb::FsError error, nfs_opnum4 operation, uint32_t minor_ve
 // The same for minor version 0: RFC 7530 13.2, and NFS4ERR_RESOURCE from any operation.
 nfsstat4 ToMinorZeroStatus(pb::FsError error, nfs_opnum4 operation);
 
+// As ToWireStatus, with one departure from the RFCs: REMOVE reports a full disk, as Linux's server
+// does. NFS4ERR_SERVERFAULT would hide the cause from `rm`.
+inline nfsstat4 ToReplyStatus(pb::FsError error, nfs_opnum4 operation, uint32_t minor_version) {
+  if (error == pb::FS_NOSPC && operation == OP_REMOVE) return NFS4ERR_NOSPC;
+  return ToWireStatus(error, operation, minor_version);
+}
+
 }  // namespace openefs::nfs4

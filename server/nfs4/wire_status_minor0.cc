@@ -81,10 +81,10 @@ constexpr nfsstat4 kReadlink[] = {NFS4ERR_ACCESS, NFS4ERR_INVAL,        NFS4ERR_
                                   NFS4ERR_STALE};
 constexpr nfsstat4 kReleaseLockowner[] = {NFS4ERR_EXPIRED, NFS4ERR_LOCKS_HELD,
                                           NFS4ERR_STALE_CLIENTID};
-constexpr nfsstat4 kRemove[] = {
-    NFS4ERR_ACCESS,      NFS4ERR_BADNAME, NFS4ERR_FILE_OPEN,    NFS4ERR_INVAL,  NFS4ERR_IO,
-    NFS4ERR_NAMETOOLONG, NFS4ERR_NOENT,   NFS4ERR_NOFILEHANDLE, NFS4ERR_NOTDIR, NFS4ERR_NOTEMPTY,
-    NFS4ERR_ROFS,        NFS4ERR_STALE,   NFS4ERR_NOSPC};
+constexpr nfsstat4 kRemove[] = {NFS4ERR_ACCESS,   NFS4ERR_BADNAME,      NFS4ERR_FILE_OPEN,
+                                NFS4ERR_INVAL,    NFS4ERR_IO,           NFS4ERR_NAMETOOLONG,
+                                NFS4ERR_NOENT,    NFS4ERR_NOFILEHANDLE, NFS4ERR_NOTDIR,
+                                NFS4ERR_NOTEMPTY, NFS4ERR_ROFS,         NFS4ERR_STALE};
 constexpr nfsstat4 kRename[] = {
     NFS4ERR_ACCESS,    NFS4ERR_BADNAME,      NFS4ERR_DQUOT, NFS4ERR_EXIST,
     NFS4ERR_FILE_OPEN, NFS4ERR_INVAL,        NFS4ERR_IO,    NFS4ERR_NAMETOOLONG,

@@ -106,6 +106,12 @@ TEST_CASE("wire status: every answer of NFSv4.0 is one RFC 7530 13.2 lists for t
   CHECK(ToWireStatus(pb::FS_BAD_SEQID, OP_CLOSE, 0) == NFS4ERR_BAD_SEQID);
 }
 
+TEST_CASE("wire status: REMOVE reports a full disk, and nothing else as one") {
+  const uint32_t minor_version = GENERATE(0, 1, 2);
+  CHECK(ToReplyStatus(pb::FS_NOSPC, OP_REMOVE, minor_version) == NFS4ERR_NOSPC);
+  CHECK(ToReplyStatus(pb::FS_RESOURCE, OP_REMOVE, minor_version) != NFS4ERR_NOSPC);
+}
+
 TEST_CASE("wire status: every error has a plain status of its own") {
   for (int error = pb::FsError_MIN; error <= pb::FsError_MAX; ++error) {
     if (!pb::FsError_IsValid(error) || error == pb::FS_SERVERFAULT) continue;
