@@ -61,13 +61,14 @@ absl::StatusOr<std::unique_ptr<replication::LogStore>> OpenOwnLog(const NodeFile
                                       .node_key = node_key});
 }
 
-absl::Status CheckNotBehindMirror(const NodeFiles& node, const StoreKeys& keys) {
+absl::Status CheckNotBehindMirror(const NodeFiles& node, const StoreKeys& keys,
+                                  std::jthread& reader) {
   constexpr std::chrono::seconds kTailTimeout(20);
   if (node.mirror_directory.empty()) return absl::OkStatus();
   std::packaged_task<MirrorTail()> read(
       [node, key = keys.node] { return ReadMirrorTail(node, key); });
   std::future<MirrorTail> result = read.get_future();
-  std::thread(std::move(read)).detach();
+  reader = std::jthread(std::move(read));
   if (result.wait_for(kTailTimeout) != std::future_status::ready) return absl::OkStatus();
   MirrorTail tail = result.get();
   if (tail.copy.empty()) return absl::OkStatus();

@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <thread>
 
 #include "absl/status/status.h"
 #include "metadata/kv/rocks_kv.h"
@@ -22,8 +23,10 @@ absl::StatusOr<std::string> ClearBuildingSite(const NodeFiles& node, GroupId gro
 absl::Status ReplaceStore(const NodeFiles& node, GroupId group, const std::string& built);
 
 // For a node that starts. DATA_LOSS: the mirror has entries that the node's log lacks, as after an
-// older disk has returned. A mirror that cannot be read in time is no reason to stop.
-absl::Status CheckNotBehindMirror(const NodeFiles& node, const StoreKeys& keys);
+// older disk has returned. A mirror that cannot be read in time is no reason to stop: `reader`
+// then goes on waiting for its disk.
+absl::Status CheckNotBehindMirror(const NodeFiles& node, const StoreKeys& keys,
+                                  std::jthread& reader);
 
 // For a node that starts. It changes the store only if the node's log continues the mirror's, so
 // nothing is lost. NOT_FOUND: there is no mirror.

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <map>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -271,7 +272,8 @@ class Service final : public MetadataService {
     absl::StatusOr<NodeKeyPtr> node_key = root_keys_->OpenNodeKey(is_new);
     if (!node_key.ok()) return node_key.status();
     keys_ = {*std::move(node_key), options_.root_key};
-    if (absl::Status current = CheckNotBehindMirror(files_, keys_); !current.ok()) return current;
+    if (absl::Status current = CheckNotBehindMirror(files_, keys_, mirror_reader_); !current.ok())
+      return current;
     workers_ = std::make_unique<WorkerPool>(options_.read_threads, kMaxJobsQueued);
     SetRocksCacheBytes(options_.cache_bytes / 2);
     replication::ReplicaNodeOptions node_options;
@@ -506,6 +508,7 @@ class Service final : public MetadataService {
   const Clock* const clock_;
   const NodeFiles files_{options_.node_id, options_.cluster_id, options_.root_key,
                          options_.directory, options_.mirror_directory};
+  std::jthread mirror_reader_;
   std::unique_ptr<StoreDirectory> directory_;
   std::unique_ptr<RootKeyUse> root_keys_;
   StoreKeys keys_;
