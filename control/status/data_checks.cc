@@ -28,7 +28,7 @@ std::string PoolTitle(const Pool& pool) {
 void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
   const pb::DataNode& node = *FindDataNode(map_, id);
   const std::string where = "on " + host.name;
-  const std::string who = TitleOfNode(seen_, host, {Role::kDataNode, id});
+  const std::string who = absl::StrCat("Data node ", id, " ", where);
   const std::string or_replace =
       absl::StrCat(where, "; if the disk has failed: openefs cluster replace-disk --node ", id);
   if (!node.offered_store_id().empty()) {

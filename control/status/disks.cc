@@ -28,13 +28,6 @@ std::string ReportedDirectory(const Observation& seen, calls::NodeName node) {
                                          : "";
 }
 
-// `--disk /mnt/disk1` gives a data node the directory /mnt/disk1/openefs.
-std::string DiskPathOf(const Observation& seen, calls::NodeName node) {
-  std::string directory = ReportedDirectory(seen, node);
-  if (directory.empty() && seen.directories.contains(node)) directory = seen.directories.at(node);
-  return ToValidUtf8(std::string(absl::StripSuffix(directory, "/openefs")));
-}
-
 template <typename Status>
 void MeasureDisk(const Status& status, ClusterDisk& disk) {
   if (status.capacity_bytes() == 0) return;
@@ -128,10 +121,11 @@ std::vector<ClusterDisk> VolumesOf(const Observation& seen) {
   return volumes;
 }
 
-std::string TitleOfNode(const Observation& seen, const ClusterHost& host, calls::NodeName node) {
-  const std::string path = DiskPathOf(seen, node);
-  return absl::StrCat(node.first == Role::kMetadata ? "Metadata node " : "Data node ", node.second,
-                      " on ", host.name, path.empty() ? "" : " (" + path + ")");
+// `--disk /mnt/disk1` gives a data node the directory /mnt/disk1/openefs.
+std::string DiskPathOf(const Observation& seen, calls::NodeName node) {
+  std::string directory = ReportedDirectory(seen, node);
+  if (directory.empty() && seen.directories.contains(node)) directory = seen.directories.at(node);
+  return ToValidUtf8(std::string(absl::StripSuffix(directory, "/openefs")));
 }
 
 std::vector<PoolSpace> UsableSpacesOf(const Observation& seen) {

@@ -33,8 +33,8 @@ std::vector<ClusterDisk> DisksOf(const Observation& seen);
 // Of the disks that answer and share a volume, only the first.
 std::vector<ClusterDisk> VolumesOf(const Observation& seen);
 
-// "Data node 2 on 10.0.1.11 (/mnt/disk1)"
-std::string TitleOfNode(const Observation& seen, const ClusterHost& host, calls::NodeName node);
+// "/mnt/disk1"; empty: unknown.
+std::string DiskPathOf(const Observation& seen, calls::NodeName node);
 
 struct PoolSpace {
   Pool pool;

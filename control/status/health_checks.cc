@@ -10,6 +10,7 @@
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
 #include "control/records/system_client.h"
+#include "control/status/disks.h"
 #include "control/status/front_end_list.h"
 #include "control/status/maintenance_status.h"
 #include "control/status/name_clashes.h"
@@ -94,8 +95,11 @@ void HealthChecks::CheckHost(const ClusterHost& host) {
     const auto check = [&](Role role, NodeId id) {
       const size_t first = findings_.size();
       role == Role::kMetadata ? CheckMetadataNode(host, id) : CheckDataNode(host, id);
-      for (size_t i = first; i < findings_.size(); ++i)
+      const std::string path = DiskPathOf(seen_, {role, id});
+      for (size_t i = first; i < findings_.size(); ++i) {
         findings_[i].topic = calls::FormatNodeName({role, id});
+        if (!path.empty()) absl::StrAppend(&findings_[i].text, " The node's path is ", path, ".");
+      }
     };
     for (const NodeId id : host.metadata_nodes) check(Role::kMetadata, id);
     for (const NodeId id : host.data_nodes) check(Role::kDataNode, id);

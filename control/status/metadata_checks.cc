@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/status/cut_off_findings.h"
-#include "control/status/disks.h"
 #include "control/status/growth_status.h"
 #include "control/status/health_checks.h"
 #include "control/status/phrases.h"
@@ -138,7 +137,7 @@ Remedy HealthChecks::RemedyForLeaderless(GroupId group) const {
 
 void HealthChecks::CheckMetadataNode(const ClusterHost& host, NodeId id) {
   const std::string where = "on " + host.name;
-  const std::string who = TitleOfNode(seen_, host, {Role::kMetadata, id});
+  const std::string who = absl::StrCat("Metadata node ", id, " ", where);
   if (!seen_.metadata_nodes.contains(id)) {
     const PortState port = PortOfMetadataNode(seen_, id);
     if (sick_.IsCutOff(Role::kMetadata, id) && port != PortState::kExpiredCertificate) return;

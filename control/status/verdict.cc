@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <set>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -43,7 +44,11 @@ const char* DataSafetyName(DataSafety safety) {
 ClusterVerdict JudgeCluster(const Observation& seen) {
   ClusterVerdict verdict;
   verdict.findings = HealthChecks(seen).Run();
-  std::ranges::stable_sort(verdict.findings, std::greater(), &HealthFinding::health);
+  // While the cluster serves, lost files matter more than anything else.
+  std::ranges::stable_sort(verdict.findings, std::greater(), [](const HealthFinding& each) {
+    return std::pair(each.health,
+                     each.health == Health::kDegraded && each.data == DataSafety::kUnreadable);
+  });
   for (const HealthFinding& finding : verdict.findings) {
     verdict.health = std::max(verdict.health, finding.health);
     if (finding.data > verdict.data) {

@@ -125,9 +125,9 @@ class OneHost(AdviceCase):
     def test_disks(self):
         host = self.one_host()
         host.run("systemctl", "stop", "openefs-datanode@disk2")
-        self.await_finding(host, r"\(/mnt/disk2\) is down")
+        self.await_finding(host, "is down.* /mnt/disk2")
         self.assertIn("replace-disk --node 2", self.disk(host, "/mnt/disk2")["hint"])
-        self.follow(r"\(/mnt/disk2\) is down")
+        self.follow("is down.* /mnt/disk2")
 
         for free_mib, pattern in (400, r"Disk .*/metadata is \d+% full"), (150, "Metadata node .* has a full disk"):
             self.paste(host, "fallocate -l 1400M /var/lib/openefs/other")
@@ -136,7 +136,7 @@ class OneHost(AdviceCase):
                 self.paste(host, "rm /var/lib/openefs/other")
 
         self.paste(host, "fallocate -l 1400M /mnt/disk2/other")
-        with self.advice(r"\(/mnt/disk2\) has a full disk") as finding:
+        with self.advice("has a full disk.* /mnt/disk2") as finding:
             space, = self.status(host)["usable_space"]
             self.assertEqual((space["available_bytes"], space["fills_first"]), (0, host.address + ":/mnt/disk2"))
             for disk in "/mnt/disk3", "/mnt/disk4":

@@ -341,6 +341,8 @@ constexpr VerdictCase kVerdictCases[] = {
      }},
     {"feature version", "degraded, unknown", "cluster upgrade",
      [](Scene& s) { s.needs_upgrade = true; }},
+    {"1 blob unreadable", "degraded, unreadable", "fsck --data",
+     [](Scene& s) { s.StopFrontEnd().backlog.lost = 1; }},
     {"await repair", "degraded, safe", "cluster status", [](Scene& s) { s.backlog.degraded = 5; }},
     {"too long", "degraded, unknown", "cluster status", [](Scene& s) { s.backlog.more = true; }},
     {"no redundancy", "degraded, at risk", "cluster status",
