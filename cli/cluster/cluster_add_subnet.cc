@@ -31,7 +31,10 @@ absl::Status AddClusterSubnets(const AddSubnetOptions& options) {
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return cluster.status();
   OPENEFS_RETURN_IF_ERROR(
-      ChangeZoneRanges(*cluster->client, {subnets, options.replace, options.routed}));
+      ChangeZoneRanges(*cluster->client, {.subnets = subnets,
+                                          .replaces = options.replace,
+                                          .moves_mount_targets = options.replace,
+                                          .is_routed = options.routed}));
   for (const control::ZoneSubnet& subnet : subnets) {
     SafePrintf("%s has the subnet %s\n", subnet.zone, subnet.cidr);
   }
@@ -50,7 +53,7 @@ void AddClusterAddSubnetCommand(CLI::App& cluster, int* exit_code) {
                   "ZONE=RANGE, such as az-a=10.0.1.128/25. Nothing else may use the range")
       ->required();
   add->add_flag("--replace", options->replace,
-                "Move the zone's mount targets into the new range. Unmount their clients first");
+                "Change the zone's range and move its mount targets. Unmount their clients first");
   add->add_flag("--routed", options->routed,
                 "A router leads clients to the range: neither warn that it is outside the hosts' "
                 "network, nor probe its addresses by ARP");

@@ -280,7 +280,7 @@ absl::Status SetUpNetwork(const InitOptions& options, const RoleConfig& config,
     });
   }
   if (ranges.empty()) return absl::OkStatus();
-  OPENEFS_RETURN_IF_ERROR(ChangeZoneRanges(client, {ranges}));
+  OPENEFS_RETURN_IF_ERROR(ChangeZoneRanges(client, {.subnets = ranges, .replaces = true}));
   return config.joins ? ReportZonesWithoutHolder(client, ranges) : absl::OkStatus();
 }
 

@@ -41,11 +41,14 @@ absl::StatusOr<StrandedTargets> FindStrandedTargets(metadata::RecordStore& recor
                                                      control::Counted(in_zone, "mount target"),
                                                      " of ", range.zone));
     }
-    if (stranded.empty() || change.moves_mount_targets) continue;
+    if (change.replaces && (stranded.empty() || change.moves_mount_targets)) continue;
     return absl::FailedPreconditionError(absl::StrCat(
-        range.zone, " already has the subnet ", old->cidr, ", with mount targets. They get new ",
-        "addresses, so unmount their clients and run `openefs cluster add-subnet ",
-        control::AsShellWord(range.zone), "=", range.cidr, " --replace`"));
+        range.zone, " already has the subnet ", old->cidr,
+        stranded.empty()
+            ? ". To change it,"
+            : ", with mount targets. They get new addresses, so unmount their clients and",
+        " run `openefs cluster add-subnet ", control::AsShellWord(range.zone), "=", range.cidr,
+        change.is_routed ? " --routed" : "", " --replace`"));
   }
   return stranded;
 }
@@ -60,9 +63,9 @@ absl::Status ChangeZoneRanges(metadata::MetadataClient& client, const ZoneRangeC
     return absl::FailedPreconditionError("this needs `openefs cluster upgrade` first");
   metadata::RecordStore records(&client);
   OPENEFS_ASSIGN_OR_RETURN(const StrandedTargets stranded, FindStrandedTargets(records, change));
-  OPENEFS_RETURN_IF_ERROR(
-      control::AddSubnets(records, state.map().cluster_id(), change.subnets,
-                          {.replaces = can_change, .is_routed = change.is_routed}));
+  OPENEFS_RETURN_IF_ERROR(control::AddSubnets(
+      records, state.map().cluster_id(), change.subnets,
+      {.replaces = can_change && change.replaces, .is_routed = change.is_routed}));
   for (const auto& [target, cidr] : stranded) {
     OPENEFS_ASSIGN_OR_RETURN(
         const pb::EfsMountTarget moved,

@@ -11,7 +11,8 @@ namespace openefs::cli {
 
 struct ZoneRangeChange {
   std::vector<control::ZoneSubnet> subnets;
-  // Otherwise a zone's range is replaced only if no mount target would be left outside.
+  bool replaces = false;  // another range that a zone has
+  // Otherwise a range is replaced only if no mount target would be left outside.
   bool moves_mount_targets = false;
   bool is_routed = false;
 };
