@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "cli/connection/efs_command.h"
 #include "cli/host/floating_addresses.h"
 #include "cli/input/not_empty.h"
@@ -203,10 +204,11 @@ void PrintMountLines(EfsCalls& calls, const json::array& mount_targets, bool tls
   const std::string directory = MountDirectoryOf(id, name == tags.end() ? "" : name->value());
   for (const json::value& target : mount_targets) {
     const std::string access_point = TextOf(target, "AccessPointId");
-    SafePrintf("%s  %s%s%s\n", TextOf(target, "AvailabilityZoneName"),
-               MountLine(TextOf(target, "IpAddress"), calls.network().nfs_port, tls,
-                         access_point.empty() ? directory : access_point),
-               access_point.empty() ? "" : "  # ", access_point);
+    const std::string suffix(absl::StripPrefix(access_point, "fsap"));
+    SafePrintf(
+        "%s  %s%s%s\n", TextOf(target, "AvailabilityZoneName"),
+        MountLine(TextOf(target, "IpAddress"), calls.network().nfs_port, tls, directory + suffix),
+        access_point.empty() ? "" : "  # ", access_point);
   }
   std::fflush(stdout);
   WarnOfUnreachableRanges(calls.metadata());
