@@ -148,7 +148,7 @@ class Leave {
     auto nodes = ConnectToReplicas({.config = config_});
     if (!nodes.ok()) return nodes.status();
     OPENEFS_RETURN_IF_ERROR(nodes->AwaitLeaders());
-    return control::CheckReplicaMayLeave(nodes->nodes(), own->config.node_id);
+    return control::CheckReplicaMayLeave(*nodes, own->config.node_id);
   }
 
   absl::Status EmptyDataNodes() {

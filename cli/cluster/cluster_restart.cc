@@ -59,8 +59,7 @@ std::vector<RoleToRestart> FindRoles(const std::vector<HostRole>& all) {
 absl::Status CheckRoleMayRestart(const std::string& config, const RoleConfig& role) {
   const auto nodes = ConnectToReplicas({.config = config});
   if (!nodes.ok()) return nodes.status();
-  if (nodes->LeadersViews().size() != nodes->Groups().size())
-    return absl::FailedPreconditionError("a group of metadata replicas has no leader");
+  OPENEFS_RETURN_IF_ERROR(control::CheckReplicasServe(*nodes));
   if (role.role == Role::kMetadata)
     OPENEFS_RETURN_IF_ERROR(control::CheckReplicaMayRestart(nodes->nodes(), role.node_id));
   const auto cluster = ConnectToCluster({.config = config});

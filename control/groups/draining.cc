@@ -46,8 +46,7 @@ absl::Status DrainAndRemove(ReplicaAdmin& admin, metadata::MetadataClient& clien
   if (absl::Status led = admin.AwaitLeaders(); !led.ok()) return led;
   // Before any group moves: the node may have been named by mistake for one that is down.
   const bool is_heard = admin.IsHeard(node);
-  if (absl::Status may = CheckReplicaMayLeave(admin.nodes(), node); is_heard && !may.ok())
-    return may;
+  if (absl::Status may = CheckReplicaMayLeave(admin, node); is_heard && !may.ok()) return may;
   if (admin.Groups() == admin.FirstGroups()) return admin.Remove(node);
   absl::Status status = metadata::RecordStore(&client)
                             .Change(metadata::RecordChange().Put(KeyOf(node), absl::StrCat(node)))
@@ -57,7 +56,7 @@ absl::Status DrainAndRemove(ReplicaAdmin& admin, metadata::MetadataClient& clien
   if (status.ok() && !is_heard) status = admin.Remove(node);
   if (status.ok()) status = AwaitDrained(admin, client, node);
   // Draining can take hours.
-  if (status.ok() && is_heard) status = CheckReplicaMayLeave(admin.nodes(), node);
+  if (status.ok() && is_heard) status = CheckReplicaMayLeave(admin, node);
   if (status.ok() && is_heard) status = admin.Remove(node);
   status.Update(EndDraining(client, node));
   return status;

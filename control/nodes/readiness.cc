@@ -5,6 +5,11 @@
 
 namespace openefs::control {
 
+absl::Status CheckReplicasServe(const MetadataNodes& nodes) {
+  if (nodes.LeadersViews().size() == nodes.Groups().size()) return absl::OkStatus();
+  return absl::FailedPreconditionError("a group of metadata replicas has no leader");
+}
+
 absl::Status CheckReplicaMayRestart(const MetadataAnswers& answers, NodeId node) {
   for (const auto& [group, outlook] : ForeseeQuorums(answers, {{node}})) {
     if (!outlook.cause.empty()) return NoQuorumWithout(node, outlook);
