@@ -156,6 +156,7 @@ long_part() {  # PART [CTEST_ARGUMENT...]
   setup
   [[ $part != kubernetes ]] || install_missing qemu-system-x86
   [[ " packages debian13 rocksdb arm64 " != *" $part "* ]] || install_missing debootstrap file
+  [[ $part != runbooks ]] || install_missing dbus
   [[ $part != s3 ]] || install_missing ceph-mon ceph-osd radosgw
   case $part in
     benches) build release benches ;;
