@@ -15,7 +15,7 @@ import kit
 import nfs
 from advice_test import AdviceCase
 from classes_test import CLOCK_AHEAD
-from large_store_test import Client42
+from large_store_test import IO_BYTES, Client42
 
 SET_STORE = "openefs backup set-store /mnt/backup/store --recovery-key key"
 
@@ -75,8 +75,8 @@ class Resources(AdviceCase):
         client = Client42((self.files.address, 2049))
         root = client.mount()
         original = client.put(root, "original", b"")
-        for mib in range(16):
-            client.write(original, mib << 20, random.Random(mib).randbytes(1 << 20))
+        for offset in range(0, 16 << 20, IO_BYTES):
+            client.write(original, offset, random.Random(offset).randbytes(IO_BYTES))
         for number in range(80):
             client.clone(original, client.put(root, f"clone-{number}", b""))
         self.paste(host, SET_STORE + "; openefs backup create web")
