@@ -175,7 +175,7 @@ constexpr VerdictCase kVerdictCases[] = {
        *s.metadata_nodes[1].add_limits() = LimitUseOf("clients", 700, 1'000, "group 3");
        *s.metadata_nodes[2].add_limits() = LimitUseOf("clients", 80, 100, "group 4");
      }},
-    {"100 of 100 file descriptors, so new connections are refused", "degraded, safe", "edit",
+    {"100 of 100 file descriptors, so new connections are refused", "degraded, safe", "LimitNOFILE",
      [](Scene& s) { *s.data_nodes[2].add_limits() = LimitUseOf("file_descriptors", 100, 100); }},
     {"the cluster has 9 of 10 of_a_later_release", "healthy, safe", "",
      [](Scene& s) { *s.front_ends.add_limits() = LimitUseOf("of_a_later_release", 9, 10); }},
