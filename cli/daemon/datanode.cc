@@ -73,6 +73,8 @@ class DataNodeRole final : public RunningRole {
     absl::StatusOr<std::unique_ptr<datastore::DataNode>> node = datastore::OpenDataNode(options);
     if (!node.ok()) return node.status();
     node_ = *std::move(node);
+    mount_watch_->Check();
+    if (index_watch_) index_watch_->Check();
     server_ = calls::MakeServer(security);
     datastore::ServeDataNode(node_.get(), server_.get());
     if (absl::Status status = server_->Start(config.calls_listen); !status.ok()) return status;

@@ -22,16 +22,19 @@ std::optional<std::pair<dev_t, ino_t>> DeviceAndInode(const std::string& path) {
 
 }  // namespace
 
-MountWatch::MountWatch(const std::string& directory) {
-  auto watch = [directory, opened = DeviceAndInode(directory)]() mutable {
-    const auto now = DeviceAndInode(directory);
-    if (!opened.has_value()) opened = now;  // the store has created it
-    if (!now.has_value() || now == opened) return;
-    // An orderly shutdown would flush the open store into the other one's directory.
-    std::_Exit(ReportError(absl::AbortedError("another disk or directory has appeared at " +
-                                              directory + ": start the node again")));
-  };
-  worker_.StartEvery("mount-watch", kMountWatchMs, std::move(watch));
+MountWatch::MountWatch(const std::string& directory)
+    : directory_(directory), opened_(DeviceAndInode(directory)) {
+  worker_.StartEvery("mount-watch", kMountWatchMs, [this] { Check(); });
+}
+
+void MountWatch::Check() {
+  const MutexLock lock(mu_);
+  const auto now = DeviceAndInode(directory_);
+  if (!opened_.has_value()) opened_ = now;  // the store has created it
+  if (!now.has_value() || now == opened_) return;
+  // An orderly shutdown would flush the open store into the other one's directory.
+  std::_Exit(ReportError(absl::AbortedError("another disk or directory has appeared at " +
+                                            directory_ + ": start the node again")));
 }
 
 }  // namespace openefs::cli

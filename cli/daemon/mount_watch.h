@@ -2,8 +2,13 @@
 // service manager then starts it on that disk. Construct it before opening the store.
 #pragma once
 
-#include <string>
+#include <sys/types.h>
 
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "common/mutex.h"
 #include "common/periodic_worker.h"
 
 namespace openefs::cli {
@@ -12,7 +17,13 @@ class MountWatch {
  public:
   explicit MountWatch(const std::string& directory);
 
+  // Also call it once the store is open, because the store may have created the directory.
+  void Check();
+
  private:
+  const std::string directory_;
+  Mutex mu_;
+  std::optional<std::pair<dev_t, ino_t>> opened_ ABSL_GUARDED_BY(mu_);
   PeriodicWorker worker_;
 };
 

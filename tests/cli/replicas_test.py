@@ -397,6 +397,18 @@ class ReplicasTest(unittest.TestCase):
         with nfs.mount("127.0.0.1", port) as client:
             self.assertTrue(client.read(b"file", len(data)) == data)
 
+    def test_a_disk_that_is_mounted_just_after_the_start_is_noticed(self):
+        cluster = self.cluster
+        self.form()
+        cluster.stop("datanode", 1)
+        disk, starts = cluster.data_dir("datanode", 1), cluster.log("datanode", 1).count("cli.serving")
+        os.rename(disk, disk + ".unmounted")
+        on_empty_disk = cluster.start("datanode", 1)
+        wait_for(lambda: cluster.log("datanode", 1).count("cli.serving") > starts, "the node serves")
+        os.rename(disk, disk + ".mount-point")
+        os.rename(disk + ".unmounted", disk)
+        self.assertEqual(on_empty_disk.wait(timeout=LIMIT_SECONDS), 1)
+
     def test_a_lost_file_does_not_keep_a_new_disk_out(self):
         cluster, port = self.cluster, free_port()
         self.form()
