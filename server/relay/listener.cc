@@ -16,6 +16,7 @@
 #include "common/log.h"
 #include "common/log_gate.h"
 #include "server/relay/link.h"
+#include "server/relay/socket_owner.h"
 
 namespace openefs::relay {
 namespace {
@@ -23,15 +24,28 @@ namespace {
 // After a failure to accept, such as for lack of descriptors.
 constexpr int64_t kAcceptAgainMs = 100;
 
-// With route_localnet, which kube-proxy sets, packets of other hosts can reach 127.0.0.0/8.
-bool MayEnter(const boost::asio::ip::tcp::endpoint& source, bool privileged_only) {
-  if (source.address().is_loopback() && (!privileged_only || source.port() < IPPORT_RESERVED)) {
-    return true;
-  }
+absl::Status CheckSource(const boost::asio::ip::tcp::endpoint& source,
+                         const boost::asio::ip::tcp::endpoint& entrance, bool privileged_only) {
+  // With route_localnet, which kube-proxy sets, packets of other hosts can reach 127.0.0.0/8.
+  if (!source.address().is_v4() || !source.address().is_loopback())
+    return absl::PermissionDeniedError("the address is not in 127.0.0.0/8");
+  if (!privileged_only) return absl::OkStatus();
+  if (source.port() >= IPPORT_RESERVED)
+    return absl::PermissionDeniedError("the port is not privileged");
+  // The port does not suffice: web servers and most containers have CAP_NET_BIND_SERVICE.
+  return CheckSocketOwner(source, entrance);
+}
+
+bool MayEnter(const boost::asio::ip::tcp::endpoint& source,
+              const boost::asio::ip::tcp::endpoint& entrance, bool privileged_only) {
+  const absl::Status checked = CheckSource(source, entrance, privileged_only);
+  if (checked.ok()) return true;
   static auto* gate = new LogGate(SystemClock::Get());
   if (gate->Pass()) {
     Log(LogLevel::kWarning, "relay.source_refused",
-        {{"address", source.address().to_string()}, {"port", source.port()}});
+        {{"address", source.address().to_string()},
+         {"port", source.port()},
+         {"reason", std::string(checked.message())}});
   }
   return false;
 }
@@ -46,7 +60,7 @@ struct Listener::State {
   const bool privileged_sources_only;
   rpc::IoPool* const io;
   Router* const router;
-  uint16_t port = 0;
+  boost::asio::ip::tcp::endpoint entrance = {};
   const std::shared_ptr<std::atomic<int>> links = std::make_shared<std::atomic<int>>(0);
 };
 
@@ -58,7 +72,7 @@ boost::asio::awaitable<void> Listener::State::AcceptLoop(std::shared_ptr<State> 
         co_await self->acceptor.async_accept(boost::asio::as_tuple(boost::asio::use_awaitable));
     if (error && self->acceptor.is_open()) co_await SleepMs(kAcceptAgainMs);
     if (!error) source = accepted.remote_endpoint(error);
-    if (error || !MayEnter(source, self->privileged_sources_only)) continue;
+    if (error || !MayEnter(source, self->entrance, self->privileged_sources_only)) continue;
     // A pending accept must hold nothing of another context, which may be destroyed first.
     boost::asio::io_context& context = self->io->at(next_thread++ % self->io->size());
     boost::asio::ip::tcp::socket kernel(context);
@@ -84,7 +98,7 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::Start(const Tunnel& tunnel,
   if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
   if (!error) acceptor.bind(endpoint, error);
   if (!error) acceptor.listen(tcp::acceptor::max_listen_connections, error);
-  if (!error) state->port = acceptor.local_endpoint(error).port();
+  if (!error) state->entrance = acceptor.local_endpoint(error);
   if (error) {
     return absl::InternalError(absl::StrCat("cannot listen on ", tunnel.entrance.address, ":",
                                             tunnel.entrance.port, ": ", error.message()));
@@ -104,7 +118,7 @@ Listener::~Listener() {
   is_closed.wait();
 }
 
-uint16_t Listener::port() const { return state_->port; }
+uint16_t Listener::port() const { return state_->entrance.port(); }
 
 bool Listener::HasLinks() const { return *state_->links > 0; }
 

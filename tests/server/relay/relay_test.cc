@@ -2,10 +2,12 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <string>
 
 #include "absl/strings/str_format.h"
 #include "common/random.h"
+#include "server/relay/socket_owner.h"
 #include "tests/server/relay/faulty_path.h"
 #include "tests/server/relay/tunnel_zone.h"
 
@@ -220,6 +222,24 @@ TEST_CASE("relay: it hangs up on an unprivileged source port") {
   RpcClient client(entrance.port, entrance.address);
   client.SendRecord(client.Call(kNfsProgram, kNfsVersion, 0, ""));
   CHECK_FALSE(client.ReceiveRecord().has_value());
+}
+
+TEST_CASE("relay: without sock_diag, only root's connected sockets pass") {
+  const auto verdict = [](uint16_t port) {
+    std::istringstream table(
+        "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid\n"
+        "   0: 0100807F:012B 0100007F:02BD 01 00000000:00000000 00:00000000 00000000     0 0 7\n"
+        "   1: 0100007F:02BC 0100807F:012B 01 00000000:00000000 00:00000000 00000000     0 0 8\n"
+        "   2: 0100007F:02BD 0100807F:012B 01 00000000:00000000 00:00000000 00000000   101 0 9\n"
+        "   3: 0100007F:02BE 0100807F:012B 05 00000000:00000000 03:00001770 00000000     0 0 0\n");
+    using boost::asio::ip::make_address;
+    return relay::CheckSocketOwnerInTable(table, {make_address("127.0.0.1"), port},
+                                          {make_address("127.128.0.1"), 299});
+  };
+  CHECK(verdict(700) == absl::OkStatus());
+  CHECK(verdict(701) == absl::PermissionDeniedError("the socket belongs to user 101"));
+  CHECK(absl::IsPermissionDenied(verdict(702)));
+  CHECK(absl::IsPermissionDenied(verdict(703)));
 }
 
 }  // namespace
