@@ -23,6 +23,8 @@ namespace openefs::cli {
 namespace {
 
 constexpr int64_t kTakeOverPollMs = 50;
+// kubelet looks for new drivers every second.
+constexpr int64_t kRegistrationPatienceMs = 10'000;
 
 struct CsiFlags {
   std::string driver_name = "openefs.csi";
@@ -114,7 +116,11 @@ absl::Status RunCsiNode(const CsiFlags& flags) {
   }
   OPENEFS_RETURN_IF_ERROR(node.status());
   Log(LogLevel::kInfo, "csi.serving", {{"node", options.node_id}});
-  WaitForShutdownSignal();
+  while (!ShutdownSignalledWithin(kRegistrationPatienceMs)) {
+    // Exiting would stop the mounts of a node whose kubelet is only down.
+    if (const absl::Status found = (*node)->CheckFoundByKubelet(); !found.ok())
+      Log(LogLevel::kError, "csi.not_registered", {{"error", std::string(found.message())}});
+  }
   (*node)->Deregister();
   ExitAtOnce();
 }

@@ -2,6 +2,9 @@
 
 #include <unistd.h>
 
+#include <atomic>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -19,10 +22,39 @@ std::string PluginPath(const NodeOptions& options, const char* name) {
   return absl::StrCat(options.kubelet_dir, "/plugins/", options.driver_name, "/", name);
 }
 
+absl::Status WrongKubeletDir(const std::string& directory, const std::string& evidence) {
+  return absl::FailedPreconditionError(absl::StrCat(
+      "--kubelet-dir (the chart's csi.node.kubeletDir) must be kubelet's --root-dir, but is ",
+      directory, ": ", evidence));
+}
+
+// kubelet creates `pods` at its start. Its directories for plugins prove nothing, because the
+// driver creates them too.
+absl::Status CheckKubeletDir(const std::string& directory) {
+  std::error_code error;
+  if (std::filesystem::is_directory(directory + "/pods", error)) return absl::OkStatus();
+  return WrongKubeletDir(directory, absl::StrCat("cannot find the directory pods there",
+                                                 error ? ": " + error.message() : ""));
+}
+
+// If `directory` is a link to kubelet's, kubelet finds the driver, but names paths that the
+// driver's container does not have.
+absl::Status CheckPathIsVisible(const std::string& directory, const std::filesystem::path& path) {
+  std::error_code error;  // the mount reports it
+  if (!path.is_absolute() || path.native().starts_with(directory + "/") ||
+      std::filesystem::exists(path.parent_path(), error) || error) {
+    return absl::OkStatus();
+  }
+  return WrongKubeletDir(directory, "the driver cannot see " + path.native());
+}
+
 class NodeService final : public v1::Node::Service {
  public:
   NodeService(const NodeOptions& options, Mounts* mounts)
-      : node_id_(options.node_id), max_volumes_(options.max_volumes), mounts_(*mounts) {}
+      : node_id_(options.node_id),
+        kubelet_dir_(options.kubelet_dir),
+        max_volumes_(options.max_volumes),
+        mounts_(*mounts) {}
 
   // With VOLUME_MOUNT_GROUP, kubelet leaves fsGroup to the driver instead of walking the tree.
   grpc::Status NodeGetCapabilities(grpc::ServerContext*, const v1::NodeGetCapabilitiesRequest*,
@@ -45,6 +77,8 @@ class NodeService final : public v1::Node::Service {
   grpc::Status NodeStageVolume(grpc::ServerContext* context,
                                const v1::NodeStageVolumeRequest* request,
                                v1::NodeStageVolumeResponse*) override {
+    const absl::Status visible = CheckPathIsVisible(kubelet_dir_, request->staging_target_path());
+    if (!visible.ok()) return Reply(__func__, visible);
     return Reply(__func__, mounts_.Stage(*request, DeadlineOf(*context)));
   }
 
@@ -74,6 +108,7 @@ class NodeService final : public v1::Node::Service {
 
  private:
   const std::string node_id_;
+  const std::string kubelet_dir_;
   const int64_t max_volumes_;
   Mounts& mounts_;
 };
@@ -89,6 +124,7 @@ class RegistrationService final : public pluginregistration::Registration::Servi
 
   grpc::Status GetInfo(grpc::ServerContext*, const pluginregistration::InfoRequest*,
                        pluginregistration::PluginInfo* response) override {
+    was_called_ = true;
     *response = info_;
     return grpc::Status::OK;
   }
@@ -105,14 +141,18 @@ class RegistrationService final : public pluginregistration::Registration::Servi
     return grpc::Status::OK;
   }
 
+  bool was_called() const { return was_called_; }
+
  private:
   pluginregistration::PluginInfo info_;
+  std::atomic<bool> was_called_ = false;
 };
 
 class RunningNode final : public Node {
  public:
   RunningNode(const NodeOptions& options, std::unique_ptr<relay::Relay> relay)
-      : socket_(PluginPath(options, "csi.sock")),
+      : kubelet_dir_(options.kubelet_dir),
+        socket_(PluginPath(options, "csi.sock")),
         registration_socket_(absl::StrCat(options.kubelet_dir, "/plugins_registry/",
                                           options.driver_name, "-reg.sock")),
         relay_(std::move(relay)),
@@ -131,9 +171,15 @@ class RunningNode final : public Node {
     return absl::OkStatus();
   }
 
+  absl::Status CheckFoundByKubelet() const override {
+    if (registration_.was_called()) return absl::OkStatus();
+    return WrongKubeletDir(kubelet_dir_, "no running kubelet has found the driver there yet");
+  }
+
   void Deregister() override { (void)::unlink(registration_socket_.c_str()); }
 
  private:
+  const std::string kubelet_dir_;
   const std::string socket_;
   const std::string registration_socket_;
   const std::unique_ptr<relay::Relay> relay_;
@@ -148,6 +194,7 @@ class RunningNode final : public Node {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Node>> Node::Start(const NodeOptions& options) {
+  OPENEFS_RETURN_IF_ERROR(CheckKubeletDir(options.kubelet_dir));
   relay::RelayOptions relay_options;
   relay_options.state_dir = PluginPath(options, "tunnels");
   relay_options.load_cluster = options.load_cluster;

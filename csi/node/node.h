@@ -28,6 +28,9 @@ class Node {
   // Waits for running calls, which a cluster that is down can hold up for ever.
   virtual ~Node() = default;
 
+  // Fails until kubelet has called, which it never does in a directory that it has moved out of.
+  virtual absl::Status CheckFoundByKubelet() const = 0;
+
   // Makes kubelet stop calling. Mounts go on working.
   virtual void Deregister() = 0;
 };

@@ -2,6 +2,7 @@
 
 import functools
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -24,6 +25,21 @@ def manual_policy(role):
     """The policy that the manual gives the controller or the nodes."""
     blocks = (ROOT / "docs/users/volumes.md").read_text().split("```json\n")[1:]
     return blocks[("controller", "node").index(role)].split("```")[0]
+
+
+def manual_commands(heading):
+    """The arguments of each openefs command that this section of the manual runs in a pod."""
+    section = (ROOT / "docs/users/volumes.md").read_text().split(f"# {heading}\n")[1].split("\n#")[0]
+    return re.findall(r"^kubectl .* -- openefs ([^#\n]*)", section, re.M)
+
+
+def row_of_claim(table, claim):
+    row, = (line.split() for line in table.splitlines() if claim in line.split())
+    return row
+
+
+def claim_parameters(namespace, name):
+    return {"csi.storage.k8s.io/pvc/namespace": namespace, "csi.storage.k8s.io/pvc/name": name}
 
 
 @functools.cache
@@ -117,5 +133,6 @@ def controller(openefs, directory, *options, cluster=CLUSTER):
 
 def node(openefs, kubelet, *options):
     """Not yet started."""
+    (kubelet / "pods").mkdir(exist_ok=True)
     return Process([openefs, "csi", "node", "--node-id", "node1", "--kubelet-dir", kubelet, *options],
                    kubelet / "plugins/openefs.csi/csi.sock", kubelet / "log")
