@@ -1,8 +1,18 @@
 #include "csi/service/capability.h"
 
+#include <sys/mount.h>
+
 #include "server/relay/mount_arguments.h"
 
 namespace openefs::csi {
+namespace {
+
+absl::StatusOr<relay::MountArguments> ParseMountOptions(const v1::VolumeCapability& capability) {
+  const relay::Entrance any{"127.128.0.1", 1};
+  return relay::MakeMountArguments(any, "/", MountOptionsOf(capability));
+}
+
+}  // namespace
 
 absl::Status CheckCapability(const v1::VolumeCapability& capability) {
   if (capability.has_block()) {
@@ -12,8 +22,7 @@ absl::Status CheckCapability(const v1::VolumeCapability& capability) {
       capability.access_mode().mode() == v1::VolumeCapability::AccessMode::UNKNOWN) {
     return absl::InvalidArgumentError("A volume capability needs an access type and mode.");
   }
-  const relay::Entrance any{"127.128.0.1", 1};
-  return relay::MakeMountArguments(any, "/", MountOptionsOf(capability)).status();
+  return ParseMountOptions(capability).status();
 }
 
 bool IsReadOnly(const v1::VolumeCapability& capability) {
@@ -22,8 +31,16 @@ bool IsReadOnly(const v1::VolumeCapability& capability) {
          mode == v1::VolumeCapability::AccessMode::MULTI_NODE_READER_ONLY;
 }
 
+bool MountsReadOnly(const v1::VolumeCapability& capability) {
+  const auto arguments = ParseMountOptions(capability);
+  return !arguments.ok() || (arguments->flags & MS_RDONLY) != 0;
+}
+
 std::vector<std::string> MountOptionsOf(const v1::VolumeCapability& capability) {
-  return {capability.mount().mount_flags().begin(), capability.mount().mount_flags().end()};
+  const auto& given = capability.mount().mount_flags();
+  std::vector<std::string> options(given.begin(), given.end());
+  if (IsReadOnly(capability)) options.emplace_back("ro");
+  return options;
 }
 
 }  // namespace openefs::csi

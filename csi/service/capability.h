@@ -17,6 +17,10 @@ absl::Status CheckCapability(const v1::VolumeCapability& capability);
 
 bool IsReadOnly(const v1::VolumeCapability& capability);
 
+// By its access mode or its mount options. CheckCapability has accepted it.
+bool MountsReadOnly(const v1::VolumeCapability& capability);
+
+// They end with "ro" if the access mode only reads.
 std::vector<std::string> MountOptionsOf(const v1::VolumeCapability& capability);
 
 }  // namespace openefs::csi
