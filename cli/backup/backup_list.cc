@@ -1,8 +1,10 @@
 // `openefs backup list`: recovery points, also of file systems that no longer exist.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <boost/json/array.hpp>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "cli/backup/backup_calls.h"
 #include "cli/input/command.h"
@@ -51,14 +53,23 @@ absl::Status RunBackupList(EfsCalls& calls, const BackupListOptions& options) {
     PrintJson(*points);
     return absl::OkStatus();
   }
-  Table table({"RECOVERY POINT", "FILE SYSTEM", "NAME", "TAKEN (UTC)", "SIZE", "EXPIRES", "VAULT",
-               "STATUS"});
+  const bool has_claims = std::ranges::any_of(
+      *points, [](const auto& point) { return !TextOf(point, "Claim").empty(); });
+  std::vector<std::string> row = {"RECOVERY POINT", "FILE SYSTEM", "NAME",  "TAKEN (UTC)",
+                                  "SIZE",           "EXPIRES",     "VAULT", "STATUS"};
+  if (has_claims) row.emplace_back("CLAIM");
+  Table table(row);
   for (const boost::json::value& point : *points) {
-    table.Add({IdInArn(point, "RecoveryPointArn"), IdInArn(point, "ResourceArn"),
-               TextOf(point, "ResourceName"), BackupTimeOf(point, "CreationDate"),
-               BackupBytesOf(point, "BackupSizeInBytes"),
-               BackupTimeOf(point.at("CalculatedLifecycle"), "DeleteAt"),
-               TextOf(point, "BackupVaultName"), PointStatusCell(point.as_object())});
+    row = {IdInArn(point, "RecoveryPointArn"),
+           IdInArn(point, "ResourceArn"),
+           TextOf(point, "ResourceName"),
+           BackupTimeOf(point, "CreationDate"),
+           BackupBytesOf(point, "BackupSizeInBytes"),
+           BackupTimeOf(point.at("CalculatedLifecycle"), "DeleteAt"),
+           TextOf(point, "BackupVaultName"),
+           PointStatusCell(point.as_object())};
+    if (has_claims) row.push_back(TextOf(point, "Claim"));
+    table.Add(row);
   }
   table.Print();
   return absl::OkStatus();

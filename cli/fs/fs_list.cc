@@ -1,15 +1,30 @@
 // `openefs fs list`: the file systems of a cluster.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
 #include "cli/legacy/file_systems.h"
 #include "cli/output/table.h"
+#include "common/volume_tags.h"
 
 namespace openefs::cli {
 namespace {
+
+std::string ClaimCell(const boost::json::value& description) {
+  pb::EfsFileSystem file_system;
+  file_system.set_creation_token(TextOf(description, "CreationToken"));
+  for (const boost::json::value& each : description.at("Tags").as_array()) {
+    pb::EfsTag& tag = *file_system.add_tags();
+    tag.set_key(TextOf(each, "Key"));
+    tag.set_value(TextOf(each, "Value"));
+  }
+  return VolumeClaimOf(file_system) + (IsKeptForSnapshots(file_system) ? " (deleted)" : "");
+}
 
 absl::Status List(EfsCalls& calls, bool as_json, bool quiet) {
   const auto all = calls.List("DescribeFileSystems", "FileSystems", {});
@@ -22,10 +37,16 @@ absl::Status List(EfsCalls& calls, bool as_json, bool quiet) {
     for (const auto& each : *all) std::printf("%s\n", TextOf(each, "FileSystemId").c_str());
     return absl::OkStatus();
   }
-  Table table({"ID", "NAME", "STATE", "BYTES", "MOUNT TARGETS"});
+  const bool has_claims =
+      std::ranges::any_of(*all, [](const auto& each) { return !ClaimCell(each).empty(); });
+  std::vector<std::string> row = {"ID", "NAME", "STATE", "BYTES", "MOUNT TARGETS"};
+  if (has_claims) row.emplace_back("CLAIM");
+  Table table(row);
   for (const boost::json::value& each : *all) {
-    table.Add({TextOf(each, "FileSystemId"), TextOf(each, "Name"), TextOf(each, "LifeCycleState"),
-               SizeOf(each), TextOf(each, "NumberOfMountTargets")});
+    row = {TextOf(each, "FileSystemId"), TextOf(each, "Name"), TextOf(each, "LifeCycleState"),
+           SizeOf(each), TextOf(each, "NumberOfMountTargets")};
+    if (has_claims) row.push_back(ClaimCell(each));
+    table.Add(row);
   }
   table.Print();
   return absl::OkStatus();

@@ -19,6 +19,7 @@
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
+#include "common/volume_tags.h"
 #include "control/keys/change_data_key.h"
 #include "proto/efs_keys.h"
 
@@ -32,6 +33,7 @@ struct UpdateFsOptions : EfsOptions {
   FsSettings settings;
   control::Restrictions restrictions;
   bool new_data_key = false;
+  bool undelete = false;
 };
 
 absl::Status ChangeKey(EfsCalls& calls, const UpdateFsOptions& options, const std::string& id) {
@@ -52,6 +54,14 @@ absl::Status Rename(EfsCalls& calls, const std::string& id, const std::string& n
   const boost::json::value tag = {{"Key", "Name"}, {"Value", name}};
   return calls.Call("TagResource", {{"ResourceId", id}, {"Tags", boost::json::array({tag})}})
       .status();
+}
+
+absl::Status UndeleteVolume(EfsCalls& calls, const std::string& id) {
+  OPENEFS_RETURN_IF_ERROR(
+      calls.Call("UntagResource", {{"ResourceId", id}, {"TagKeys", kDeletedVolumeTag}}).status());
+  OPENEFS_ASSIGN_OR_RETURN(const pb::EfsFileSystem file_system, calls.ReadFileSystem(id));
+  if (file_system.state() != pb::EFS_DELETING) return absl::OkStatus();
+  return absl::FailedPreconditionError("the files of " + id + " are already being deleted");
 }
 
 absl::Status Restrict(EfsCalls& calls, const UpdateFsOptions& options, const std::string& id) {
@@ -98,6 +108,7 @@ std::vector<Step> StepsOf(EfsCalls& calls, const UpdateFsOptions& options, const
            [&] { return ApplyLimits(calls, id, settings, options.owner); }},
           {"deletion protection", !settings.deletion_protection.empty(),
            [&] { return ApplyDeletionProtection(calls, id, settings); }},
+          {"undeletion", options.undelete, [&] { return UndeleteVolume(calls, id); }},
           {"access", !options.restrictions.empty(), [&] { return Restrict(calls, options, id); }},
           {"data key", options.new_data_key, [&] { return ChangeKey(calls, options, id); }},
           {"name", options.name.has_value(), [&] { return Rename(calls, id, *options.name); }}};
@@ -131,6 +142,8 @@ void AddFsUpdateCommand(CLI::App& fs, int* exit_code) {
   what->add_option("--name", options->name, "The new name");
   what->add_flag("--new-data-key", options->new_data_key,
                  "Rotate the data key and re-encrypt existing data");
+  what->add_flag("--undelete", options->undelete,
+                 "Keep the file system of a deleted Kubernetes claim beyond its VolumeSnapshots");
   AddAccessOptions(*what, &options->restrictions);
   AddFsSettingsOptions(*what, &options->settings);
   what->require_option();

@@ -8,6 +8,7 @@
 #include "common/random.h"
 #include "common/return_if_error.h"
 #include "common/text.h"
+#include "common/volume_tags.h"
 #include "control/backup/backup_snapshots.h"
 #include "control/backup/import.h"
 #include "control/backup/job_records.h"
@@ -36,6 +37,7 @@ pb::RecoveryPoint RecoveryPointOfJob(const pb::BackupJob& job,
   source.set_kms(file_system.kms());
   source.set_master_key(file_system.master_key());
   source.set_encrypted_by_default(file_system.encrypted_by_default());
+  CopyVolumeClaim(file_system, source);
   for (const pb::EfsTag& tag : file_system.tags()) {
     if (tag.key() == "Name") point.set_source_name(tag.value());
   }

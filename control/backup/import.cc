@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "common/assign_or_return.h"
 #include "common/log.h"
+#include "common/volume_tags.h"
 #include "control/backup/job_records.h"
 #include "control/backup/plans.h"
 #include "control/backup/record_keys.h"
@@ -85,6 +86,7 @@ absl::Status ImportRecoveryPoint(metadata::RecordStore& records, const std::stri
   point.set_vault(manifest.vault());
   point.mutable_source()->set_account(source.account());
   point.mutable_source()->set_id(source.id());
+  CopyVolumeClaim(source, *point.mutable_source());  // 0.2.0 left it out of the catalog record
   point.set_store(store_id);
   point.set_attached(attached);
   point.clear_lifecycle();

@@ -23,7 +23,7 @@ bool IsPlainName(const std::string& name) {
 }
 
 std::string Ownership::TokenPrefix() const {
-  return "csi-" + Sha256Hex(cluster_).substr(0, kClusterDigits);
+  return kVolumeTokenPrefix + Sha256Hex(cluster_).substr(0, kClusterDigits);
 }
 
 std::string Ownership::TokenOf(const std::string& name) const {

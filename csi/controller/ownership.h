@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "common/volume_tags.h"
 #include "csi/controller/storage_api.h"
 
 namespace openefs::csi {
@@ -11,8 +12,6 @@ namespace openefs::csi {
 inline constexpr char kClusterTag[] = "openefs:csi-cluster";
 // A digest of the parameters and the source that the volume was created with.
 inline constexpr char kRequestTag[] = "openefs:csi-request";
-// The volume is deleted, and its file system remains only for its snapshots.
-inline constexpr char kDeletedTag[] = "openefs:csi-deleted";
 
 // Whether a name can be part of a tag or a file name as it is.
 bool IsPlainName(const std::string& name);

@@ -86,8 +86,8 @@ void AddClaimTags(const v1::CreateVolumeRequest& request, Tags* tags) {
   const std::string space = metadata("pvc/namespace");
   const std::string claim = metadata("pvc/name");
   if (IsPlainName(space) && IsPlainName(claim)) {
-    tags->emplace("openefs:csi-namespace", space);
-    tags->emplace("openefs:csi-claim", claim);
+    tags->emplace(kClaimNamespaceTag, space);
+    tags->emplace(kClaimNameTag, claim);
   }
   if (IsPlainName(request.name())) tags->emplace("Name", request.name());
 }

@@ -29,7 +29,7 @@ absl::StatusOr<v1::CreateSnapshotResponse> Snapshots::Create(
 
   OPENEFS_ASSIGN_OR_RETURN(const FileSystemInfo file_system, api_.Describe(volume.file_system));
   std::optional<SnapshotInfo> snapshot;
-  if (file_system.tags.contains(kDeletedTag)) {  // only a retry can succeed
+  if (file_system.tags.contains(kDeletedVolumeTag)) {  // only a retry can succeed
     OPENEFS_ASSIGN_OR_RETURN(snapshot, api_.FindSnapshot(named));
     if (!snapshot) return absl::NotFoundError("The volume " + file_system.id + " is deleted.");
   } else {

@@ -54,7 +54,7 @@ absl::StatusOr<std::optional<SnapshotId>> SourceOf(const v1::VolumeContentSource
 }
 
 bool IsDeletedVolume(const FileSystemInfo& file_system) {
-  return file_system.state == "deleting" || file_system.tags.contains(kDeletedTag);
+  return file_system.state == "deleting" || file_system.tags.contains(kDeletedVolumeTag);
 }
 
 // Whether the file system that has a request's token is what the request asks for.
@@ -210,7 +210,7 @@ absl::Status Volumes::KeepForSnapshots(const std::string& file_system,
         "', which Kubernetes did not take. Delete it with `openefs snapshot delete`."));
   }
   if (std::ranges::none_of(snapshots, &SnapshotInfo::is_manual)) return refusal;
-  OPENEFS_RETURN_IF_ERROR(api_.PutTags(file_system, {{kDeletedTag, "true"}}));
+  OPENEFS_RETURN_IF_ERROR(api_.PutTags(file_system, {{kDeletedVolumeTag, "true"}}));
   // The last snapshot's deletion may have looked for the tag just before.
   return Collect(file_system);
 }
@@ -219,9 +219,14 @@ absl::Status Volumes::Collect(const std::string& file_system) {
   const absl::StatusOr<FileSystemInfo> found = api_.Describe(file_system);
   if (IsApiError(found.status(), "FileSystemNotFound")) return absl::OkStatus();
   OPENEFS_RETURN_IF_ERROR(found.status());
-  if (!ownership_.Owns(*found) || !found->tags.contains(kDeletedTag)) return absl::OkStatus();
+  if (!ownership_.Owns(*found) || !found->tags.contains(kDeletedVolumeTag)) return absl::OkStatus();
   absl::Status status = api_.DeleteUnused(file_system);
   if (status.ok()) return status;
+  if (IsApiError(status, "FileSystemMounted")) {
+    // After an error Kubernetes would try again, and succeed when the pod next restarts.
+    Log(LogLevel::kWarning, "csi.mounted_volume_kept", {{"volume", file_system}});
+    return absl::OkStatus();
+  }
   // The deletion of our last snapshot comes back here. Without one, the caller must try again.
   OPENEFS_ASSIGN_OR_RETURN(const auto snapshots, api_.ListSnapshots(file_system));
   const auto is_ours = [&](const SnapshotInfo& one) { return ownership_.Owns(one); };

@@ -30,7 +30,7 @@ class Volumes {
 
   // NOT_FOUND also if the volume is deleted and only its snapshots remain.
   absl::StatusOr<FileSystemInfo> Find(const std::string& file_system);
-  // Deletes the file system of a deleted volume, unless it still has snapshots.
+  // Deletes the file system of a deleted volume, unless it still has snapshots or is mounted.
   absl::Status Collect(const std::string& file_system);
 
  private:

@@ -13,6 +13,7 @@
 #include "common/address_pool.h"
 #include "common/policy/arn.h"
 #include "common/policy/context.h"
+#include "common/volume_tags.h"
 #include "metadata/client/admission.h"
 #include "metadata/client/effective_throughput.h"
 #include "metadata/client/find_record.h"
@@ -289,6 +290,16 @@ std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
     exported->has_legacy_paths = !legacy_paths_.empty();
   }
   return exported;
+}
+
+absl::Status ExportTable::CheckNewMount(const Arrival& arrival) const {
+  const std::optional<Destination> to = EndOfTunnel(arrival);
+  if (!to) return absl::UnavailableError("the export has changed");
+  if (!IsKeptForSnapshots(to->file_system)) return absl::OkStatus();
+  const std::string& id = to->file_system.id();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the claim of ", id, " was deleted, so its files will be deleted with its last ",
+      "VolumeSnapshot; to keep and mount it, run `openefs fs update ", id, " --undelete`"));
 }
 
 FileSystemId ExportTable::ResolveLegacyPath(std::string_view name) const {

@@ -68,6 +68,7 @@ class ExportTable final : public ExportSource {
   FileSystemId ResolveLegacyPath(std::string_view name) const override;
   std::shared_ptr<const Export> FindLegacyPath(const Arrival& arrival, const Export& parent,
                                                FileSystemId file_system) const override;
+  absl::Status CheckNewMount(const Arrival& arrival) const override;
   bool MayBeOutdated(const std::string& address) const override;
   bool IsReady() const override;
   bool stopping() const override { return stopping_; }

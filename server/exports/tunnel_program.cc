@@ -15,7 +15,8 @@ boost::asio::awaitable<rpc::Results> TunnelProgram::Run(rpc::Call call) {
     writer.Bool(exports_->IsInTouch());
   } else if (call.procedure == rpc::kTunnelAdmission) {
     const absl::Status admission = call.connection->Admission();
-    writer.U32(static_cast<uint32_t>(admission.code()));
+    const bool only_objects = absl::IsFailedPrecondition(admission);
+    writer.U32(static_cast<uint32_t>(only_objects ? absl::StatusCode::kOk : admission.code()));
     writer.Opaque(ToValidUtf8(std::string(admission.message()), rpc::kMaxTunnelReasonBytes));
   } else {
     co_return rpc::Results{rpc::AcceptStatus::kProcedureUnavailable};

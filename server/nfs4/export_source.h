@@ -58,6 +58,8 @@ class ExportSource {
                                                        FileSystemId /*file_system*/) const {
     return nullptr;
   }
+  // FAILED_PRECONDITION: the mounts that use this tunnel go on, but no new one should be made.
+  virtual absl::Status CheckNewMount(const Arrival& /*arrival*/) const { return absl::OkStatus(); }
   // Whether it is not known for a while now whose `address` is, and who may do what there. Nobody
   // is let in or served meanwhile.
   virtual bool MayBeOutdated(const std::string& /*address*/) const { return false; }

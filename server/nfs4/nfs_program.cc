@@ -69,7 +69,7 @@ class Mount final : public rpc::ConnectionState {
   absl::Status Admission() override {
     const std::shared_ptr<const Export> latest = exported();
     if (latest == nullptr) return absl::UnavailableError("the export has changed");
-    if (latest->may_mount) return absl::OkStatus();
+    if (latest->may_mount) return exports_->CheckNewMount(arrival_);
     if (arrival_.principal.empty()) return absl::UnauthenticatedError(latest->reason);
     if (latest->fs_id() == 0) return absl::NotFoundError(latest->reason);
     return absl::PermissionDeniedError(latest->reason);

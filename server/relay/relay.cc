@@ -61,6 +61,10 @@ void MarkAsIoFlusher() {
       {{"why", "without CAP_SYS_RESOURCE and Linux 5.6, mounts may stall when memory is short"}});
 }
 
+absl::Status VerdictOnNewMount(const Route& route) {
+  return route.objection.empty() ? route.admission : absl::FailedPreconditionError(route.objection);
+}
+
 class RelayImpl final : public Relay {
  public:
   RelayImpl(RelayOptions options, std::unique_ptr<StateDirectory> state)
@@ -88,7 +92,7 @@ class RelayImpl final : public Relay {
     boost::asio::co_spawn(
         io_.at(0), router_.Dial(target),
         [verdict](const std::exception_ptr& /*no_memory*/, const absl::StatusOr<Route>& route) {
-          verdict->set_value(route.ok() ? route->admission : route.status());
+          verdict->set_value(route.ok() ? VerdictOnNewMount(*route) : route.status());
         });
     return awaited.get();
   }

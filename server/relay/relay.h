@@ -67,6 +67,7 @@ class Relay {
   //   UNAUTHENTICATED    the key is unknown, its secret is wrong, or so is this host's clock.
   //   PERMISSION_DENIED  a policy or the access point refuses it.
   //   UNAVAILABLE        no front-end answers, with the error of each.
+  // FAILED_PRECONDITION: it would be, but the file system is kept only for its VolumeSnapshots.
   virtual absl::Status Check(const Target& target) = 0;
 
   // Listens for a tunnel, and records it durably before it returns. Idempotent; it also undoes

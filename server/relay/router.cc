@@ -123,7 +123,8 @@ boost::asio::awaitable<absl::StatusOr<Route>> Router::DialOne(const Setup& setup
   }
   const absl::Status admission(static_cast<absl::StatusCode>(code), reason);
   if (absl::IsUnavailable(admission)) co_return admission;
-  co_return Route{*upstream, std::move(peer), setup.cluster.access_key_id, admission};
+  const std::string objection = admission.ok() ? reason : "";
+  co_return Route{*upstream, std::move(peer), setup.cluster.access_key_id, admission, objection};
 }
 
 boost::asio::awaitable<absl::StatusOr<std::shared_ptr<Upstream>>> Router::Connect(

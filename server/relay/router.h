@@ -23,6 +23,7 @@ struct Route {
   std::shared_ptr<Peer> peer;
   std::string access_key_id;
   absl::Status admission;
+  std::string objection;  // to new mounts, although it is admitted; empty: none
 };
 
 // Any thread. It outlives the threads of the executors that it is used on.

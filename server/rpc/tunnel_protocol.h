@@ -15,7 +15,8 @@ inline constexpr uint32_t kTunnelVersion = 1;
 inline constexpr uint32_t kTunnelHealth = 1;
 
 // Returns whether this connection may mount: a canonical status code as in gRPC (unsigned int), and
-// the reason (string<kMaxTunnelReasonBytes>).
+// the reason (string<kMaxTunnelReasonBytes>). OK with a reason is an objection: existing mounts go
+// on, but no new one should be made. Relays of 0.2.0 ignore it.
 inline constexpr uint32_t kTunnelAdmission = 2;
 inline constexpr uint32_t kMaxTunnelReasonBytes = 1'024;
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
 #include "common/text.h"
+#include "common/volume_tags.h"
 #include "control/api/backup/resources.h"
 #include "control/backup/job_records.h"
 #include "control/backup/recovery_points.h"
@@ -183,6 +184,7 @@ json::object Describe(const Call& call, const pb::RecoveryPoint& point) {
   AddText(item, "StatusMessage", StatusMessageOf(point));
   // Beyond AWS.
   AddLostFiles(point.lost_files(), item);
+  AddText(item, "Claim", VolumeClaimOf(point.source()));
   AddTime(item, "LastVerifiedDate", point.verified_ms());
   if (!point.damage().empty()) item["Damaged"] = true;
   if (point.retained()) item["Retained"] = true;
