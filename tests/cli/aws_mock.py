@@ -1,4 +1,4 @@
-"""A KMS with a key policy, STS and an instance metadata service, all on one loopback port."""
+"""A KMS with a key policy, STS, a bucket that denies everything and an instance metadata service, all on one loopback port."""
 
 import base64
 import http.server
@@ -29,7 +29,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.server.metadata_requests += 1
         self.answer(200, "token")
 
+    def record_signer(self):
+        signer = re.search("Credential=([^/]*)", self.headers["Authorization"])[1]
+        self.server.signers.append((signer, self.headers["X-Amz-Security-Token"]))
+
     def do_GET(self):
+        if self.path.startswith("/whoami"):
+            self.record_signer()
+            return self.answer(403, "<Error><Code>AccessDenied</Code></Error>")
         self.server.metadata_requests += 1
         self.answer(200, "files" if self.path == ROLES else {
             "AccessKeyId": "ROLE", "SecretAccessKey": "s", "Token": "role", "Expiration": "2100-01-01T00:00:00Z"})
@@ -40,8 +47,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return self.answer(200, WEB_IDENTITY.format(*urllib.parse.parse_qs(text)["WebIdentityToken"]))
         body = json.loads(text)
         if body["KeyId"] == "alias/whoami":
-            signer = re.search("Credential=([^/]*)", self.headers["Authorization"])[1]
-            self.server.signers.append((signer, self.headers["X-Amz-Security-Token"]))
+            self.record_signer()
             return self.answer(400, {"__type": "NotFoundException"})
         file_system = body.get("EncryptionContext", {}).get("aws:elasticfilesystem:filesystem:id")
         self.server.checked.append(file_system)
@@ -60,7 +66,7 @@ class AwsMock(http.server.ThreadingHTTPServer):
         self.denied = set()  # file systems
         self.not_found = set()  # the same
         self.checked = []  # the file system of each request
-        self.signers = []  # access key and token of each request for alias/whoami
+        self.signers = []  # access key and token of each request for alias/whoami or the bucket whoami
         self.metadata_requests = 0
         threading.Thread(target=self.serve_forever, daemon=True).start()
 

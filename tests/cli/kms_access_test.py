@@ -119,7 +119,11 @@ class KmsAccessTest(unittest.TestCase):
                            AWS_ENDPOINT_URL_STS=self.aws.url):
                 self.aws.signers, self.aws.metadata_requests = [], 0
                 self.dev.run("fs", "create", "refused")
-        self.assertEqual((self.aws.signers, self.aws.metadata_requests), ([("WEB", "a token")], 0))
+                self.assertEqual((self.aws.signers, self.aws.metadata_requests), ([("WEB", "a token")], 0))
+                self.aws.signers = []
+                self.dev.run("backup", "attach", "s3://whoami", "--endpoint", self.aws.url, "--machine-role",
+                             "--recovery-key", os.path.join(self.dev.directory, "data.recovery-key"))
+                self.assertEqual((set(self.aws.signers), self.aws.metadata_requests), ({("WEB", "a token")}, 0))
 
     def test_a_key_that_is_briefly_not_found_gives_no_errors(self):
         file_system, client = self.mount_new("d")
