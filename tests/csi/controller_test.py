@@ -203,6 +203,28 @@ class Controller(unittest.TestCase):
         self.assertLessEqual({("team", "web"), ("cost", "7"), ("openefs:csi-claim", "data"), ("openefs:csi-namespace", "shop"),
                               ("openefs:quota-files", "100")}, {(tag["Key"], tag["Value"]) for tag in described["Tags"]})
 
+    def test_a_new_cluster_finds_a_claim_in_the_backups(self):
+        volume = self.csi.create("saved", **driver.claim_parameters("shop", "saved")).volume_id
+        self.command("backup", "create", volume)
+        new = dev.Dev()
+        self.addCleanup(new.stop)
+        store, = (self.directory / "data.backups").iterdir()
+        new.run("backup", "attach", store, "--recovery-key", self.directory / "data.recovery-key").check_returncode()
+        listing, restore = driver.manual_commands("Restoring a claim from a backup")
+        point, source, *_ = driver.row_of_claim(new.run(*listing.split()).stdout, "shop/saved")
+        self.assertEqual(source, volume)
+        new.run(*restore.replace("$POINT", point).split()).check_returncode()
+        restored = driver.row_of_claim(new.run("fs", "list").stdout, "shop/saved")[0]
+        tags = json.loads(new.run("fs", "describe", restored, "--json").stdout)["Tags"]
+        self.assertIn({"Key": "openefs:csi-cluster", "Value": driver.CLUSTER}, tags)  # the nodes' policy asks for it
+
+    def test_a_volume_without_snapshots_cannot_be_undeleted(self):
+        volume = self.csi.create("gone").volume_id
+        self.csi.call("DeleteVolume", volume_id=volume)
+        done = self.dev.run("fs", "update", volume, "--undelete")
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, "already being deleted|does not exist|there is no file system")
+
     def test_a_name_means_one_volume_or_snapshot(self):
         name = "any ☃ name/" + "x" * 110
         volume, other = self.csi.create(name).volume_id, self.csi.create("other").volume_id

@@ -2,7 +2,8 @@
 #
 #   beside_tunnel_ports SECONDS PROGRAM [ARGUMENT...]
 #
-# The program gets one more argument, a directory with the files ca, controller-key, node-key and addresses.
+# The program gets one more argument, a directory with the files ca, controller-key, node-key, addresses and
+# administer, which has the URL of administer.py.
 
 beside_tunnel_ports() (
   dir=$(mktemp -d "$LAB_DIR/csi.XXXXXX")
@@ -12,8 +13,12 @@ beside_tunnel_ports() (
   setsid nsenter --net="/run/netns/$LAB_NET" -- "$OPENEFS" dev --data-dir "$dir/data" --listen "$(IFS=,; echo "${addresses[*]}")" \
     --tunnel-port 2050 --api-listen "${addresses[2]}:2999" --dns-port 0 --metrics-listen '' </dev/null >"$dir/output" 2>"$dir/log" &
   process_record $! "$dir/pid"
-  trap 'process_end "$dir/pid" 20' EXIT
-  until grep -qs '^export' "$dir/output"; do
+  setsid nsenter --net="/run/netns/$LAB_NET" -- /usr/bin/python3 -B "$LAB_SOURCE/../csi/administer.py" \
+    "$OPENEFS" "$dir/data" "${addresses[2]}" </dev/null >"$dir/administer" &
+  process_record $! "$dir/administer-pid"
+  trap 'process_end "$dir/administer-pid" 20; process_end "$dir/pid" 20' EXIT
+  until grep -qs '^export' "$dir/output" && [[ -s $dir/administer ]]; do
+    process_alive "$dir/administer-pid" || exit
     process_alive "$dir/pid" || { tail "$dir/log"; exit 1; }
     lab_pause 0.05
   done

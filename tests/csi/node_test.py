@@ -10,17 +10,35 @@ import fcntl
 import json
 import os
 import pathlib
+import re
 import signal
 import stat
 import subprocess
 import sys
 import tempfile
 import unittest
+import xmlrpc.client
 
 import driver
 from driver import MIB, Code, capability, wait_for
 
 OPENEFS, CLUSTER = "", pathlib.Path()
+READ_ONLY = "MULTI_NODE_READER_ONLY"
+# Calls NFS's NULL procedure from a privileged port, and prints whether the relay lets an answer through.
+NULL_CALL = """
+import socket, struct, sys
+with socket.create_connection((sys.argv[1], 299), 120, ("127.0.0.1", int(sys.argv[2]))) as connection:
+    try:
+        connection.sendall(struct.pack(">11I", 0x80000028, 7, 0, 2, 100003, 4, 0, 0, 0, 0, 0))
+        print("answered" if connection.recv(100) else "refused")
+    except ConnectionError:
+        print("refused")
+"""
+
+
+def administer(command):
+    with xmlrpc.client.ServerProxy((CLUSTER / "administer").read_text().strip()) as host:
+        return host.run(*command.split())
 
 
 def mounts_on(directory):
@@ -48,6 +66,9 @@ class Node(unittest.TestCase):
         cls.addClassCleanup(cls.csi.stop)
         cls.node = cls.new_node().start()
         cls.addClassCleanup(lambda: cls.node.stop())
+        cls.abandoned = pathlib.Path(tempfile.mkdtemp(dir="/run"))  # no kubelet looks there
+        cls.unnoticed = cls.new_node(cls.abandoned).start()
+        cls.addClassCleanup(cls.unnoticed.stop)
 
     @classmethod
     def new_node(cls, kubelet=None):
@@ -90,6 +111,17 @@ class Node(unittest.TestCase):
         with self.assertRaises(OSError) as caught:
             action(*arguments)
         self.assertEqual(caught.exception.errno, number)
+
+    def staging_refusal(self, volume):
+        """Empty: it can be staged. The front-ends hear of a change a moment after the API."""
+        fields = {"volume_id": volume, "staging_target_path": tempfile.mkdtemp(dir=self.pods)}
+        try:
+            self.node.call("NodeStageVolume", volume_capability=capability(), **fields)
+        except driver.grpc.RpcError as error:
+            self.assertEqual(error.code(), Code.FAILED_PRECONDITION, error.details())
+            return error.details()
+        self.node.call("NodeUnstageVolume", **fields)
+        return ""
 
     def cut_off(self, address):
         subprocess.run(["ip", "route", "add", "blackhole", address], check=True)
@@ -162,6 +194,117 @@ class Node(unittest.TestCase):
         self.assertEqual(os.statvfs(pod).f_flag & os.ST_RDONLY, 0)
         self.assert_fails(errno.EROFS, os.chown, pod, -1, 2000)
         self.assertEqual((pod / "file").read_text(), "kept")
+
+    def test_readers_and_writers_of_one_volume_meet_in_either_order(self):
+        readers = [{"mode": READ_ONLY}, {"mount_flags": ["noatime,ro"]}, {"mode": READ_ONLY, "mount_flags": ["rw"]}]
+        for number, first in enumerate([{}, *readers[:2]]):
+            with self.subTest(first=first):
+                volume = self.csi.create(f"mixed{number}", rootMode="0750").volume_id
+                staging = self.stage(volume, **first)
+                pods = [self.publish(volume, staging, volume_mount_group="3000", **reader) for reader in readers]
+                self.assertEqual((stat.S_IMODE(staging.stat().st_mode), staging.stat().st_gid), (0o750, 0))
+                writer = self.publish(volume, staging, volume_mount_group="2000")
+                self.assertEqual(writer.stat().st_gid, 2000)
+                for text in ("first", "later"):
+                    (writer / "file").write_text(text)
+                    self.assertEqual([(pod / "file").read_text() for pod in pods], [text] * len(pods))
+                for pod in pods:
+                    self.assert_fails(errno.EROFS, (pod / "file").unlink)
+                # As a container runtime may, if the pod does not ask for readOnly.
+                subprocess.run(["mount", "-i", "-o", "remount,bind,rw", pods[0]], check=True)
+                self.assert_fails(errno.EROFS, (pods[0] / "file").unlink)
+                self.doCleanups()
+                search = ["grep", "-rqs", volume, self.kubelet / "plugins/openefs.csi/tunnels"]
+                wait_for(lambda: subprocess.call(search) == 1, "the end of both tunnels")
+
+    def test_a_claim_that_was_deleted_by_mistake_comes_back(self):
+        volume = self.csi.create("mistake", **driver.claim_parameters("shop", "mistake"))
+        (self.use(volume) / "file").write_text("before")
+        snapshot = self.csi.snapshot("nightly", volume.volume_id).snapshot_id
+        (self.use(volume) / "file").write_text("after")
+        self.doCleanups()
+        self.csi.call("DeleteVolume", volume_id=volume.volume_id)
+        listing, undelete = driver.manual_commands("A claim was deleted by mistake")
+        found, *_, state = driver.row_of_claim(administer(listing), "shop/mistake")
+        self.assertEqual((found, state), (volume.volume_id, "(deleted)"))
+        undelete = undelete.replace("$FS", found)
+        self.assertIn(f"`openefs {undelete}`", wait_for(lambda: self.staging_refusal(found), "the refusal"))
+
+        reader = self.csi.create("looking", snapshot=snapshot, mode=READ_ONLY)
+        self.assertEqual((self.use(reader) / "file").read_text(), "before")
+        self.doCleanups()
+        self.csi.call("DeleteVolume", volume_id=reader.volume_id)
+
+        administer(f"backup create {found}")  # which saves the mark of deletion too
+        listing, restore = driver.manual_commands("Restoring a claim from a backup")
+        point = driver.row_of_claim(administer(listing), "shop/mistake")[0]
+        restored = re.search(r"to (fs-\w+):", administer(restore.replace("$POINT", point)))[1]
+        self.assertEqual((self.publish(restored, self.stage(restored)) / "file").read_text(), "after")
+
+        administer(undelete)
+        wait_for(lambda: not self.staging_refusal(found), "the admission")
+        self.csi.call("DeleteSnapshot", snapshot_id=snapshot)
+        self.assertEqual(json.loads(administer(f"fs describe {found} --json"))["LifeCycleState"], "available")
+        self.assertEqual((self.use(volume) / "file").read_text(), "after")
+
+    def test_a_mounted_volume_outlives_its_claim_its_last_snapshot_and_the_nodes_key(self):
+        volume = self.csi.create("borrowed", **driver.claim_parameters("shop", "borrowed"))
+        pod = self.use(volume)
+        snapshot = self.csi.snapshot("last", volume.volume_id).snapshot_id
+        self.csi.call("DeleteVolume", volume_id=volume.volume_id)
+        self.csi.call("DeleteSnapshot", snapshot_id=snapshot)
+        self.assertIn("available", driver.row_of_claim(administer("fs list"), "shop/borrowed"))
+        write_synced(pod / "file", 1)
+
+        def connections():
+            rows = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()]
+            return {row[9] for row in rows if row[1].endswith(":012B") and row[3] == "01"}  # the inodes at port 299
+
+        key, before = CLUSTER / "node-key", connections()
+        self.assertTrue(before)
+        old = re.search(r"AKIA\w+", key.read_text())[0]
+        key.write_text(administer(f"access create node --policy {CLUSTER / 'policy'}"))
+        wait_for(lambda: not connections() & before, "the change of key")
+        administer(f"access delete {old}")
+        write_synced(pod / "file", 2)
+        write_synced(self.use(self.csi.create("new-key")) / "file", 1)
+
+    def test_pods_on_the_hosts_network_do_not_reach_a_tunnel(self):
+        cgroups = pathlib.Path(tempfile.mkdtemp(dir="/run"))
+        subprocess.run(["mount", "-t", "cgroup2", "none", cgroups], check=True)
+        self.addCleanup(subprocess.run, ["umount", cgroups], check=True)
+        for name in ("driver", "pod"):
+            (cgroups / name).mkdir(exist_ok=True)
+        (cgroups / "driver/cgroup.procs").write_text(str(self.node.process.pid))
+        pod = self.use(self.csi.create("private"))
+        address = subprocess.check_output(["findmnt", "-no", "SOURCE", pod], text=True).split(":")[0]
+
+        def call_from(port, cgroup, user):
+            return subprocess.check_output(
+                ["sh", "-c", 'echo $$ >"$0" && exec "$@"', cgroups / cgroup / "cgroup.procs", "setpriv", f"--reuid={user}",
+                 "--inh-caps=+net_bind_service", "--ambient-caps=+net_bind_service", sys.executable, "-ISc", NULL_CALL, address, str(port)],
+                cwd="/", text=True).strip()
+
+        self.assertEqual([call_from(600, ".", 0), call_from(601, ".", 101), call_from(602, "pod", 0)], ["answered", "refused", "refused"])
+        write_synced(pod / "file", 1)
+
+    def test_wrong_kubelet_directories_are_named(self):
+        def assert_named(directory, text):
+            self.assertIn(f"--kubelet-dir (the chart's csi.node.kubeletDir) must be kubelet's --root-dir, but is {directory}:", text)
+
+        _, message = self.node.refusal("NodeStageVolume", volume_id=self.csi.create("unseen").volume_id, volume_capability=capability(),
+                                       staging_target_path="/run/another-kubelet/plugins/globalmount")
+        assert_named(self.kubelet, message)
+
+        empty = pathlib.Path(tempfile.mkdtemp(dir="/run"))
+        command = self.new_node(empty).command
+        (empty / "pods").rmdir()
+        done = subprocess.run(command, capture_output=True, text=True, timeout=driver.PATIENCE_S, check=False)
+        self.assertEqual((done.returncode, os.listdir(empty)), (1, []))
+        assert_named(empty, done.stderr)
+
+        wait_for(lambda: "csi.not_registered" in self.unnoticed.log.read_text(), "the complaint")
+        assert_named(self.abandoned, self.unnoticed.log.read_text())
 
     def test_it_starts_on_a_full_disk_and_later_releases_what_is_not_mounted(self):
         kubelet = pathlib.Path(tempfile.mkdtemp(dir="/run"))

@@ -6,4 +6,4 @@ need_guest client 0 || exit
 # shellcheck source=/dev/null
 . "$LAB_SOURCE/../csi/guest.sh"
 beside_tunnel_ports 280 /usr/bin/python3 -B "$LAB_SOURCE/../csi/node_test.py" "$OPENEFS" || exit
-echo "  checked: sizes, fsGroup, snapshots, clones and static volumes; mounts survive the driver and a front-end"
+echo "  checked: sizes, fsGroup, snapshots, clones, privacy, and static, read-only and undeleted volumes; mounts survive the driver and a front-end"
