@@ -153,6 +153,7 @@ void AddKubernetesCommands(CLI::App& app, int* exit_code) {
   AddKubernetesPreparePodCommand(*kubernetes, exit_code);
   AddKubernetesAgentCommand(*kubernetes, exit_code);
   AddKubernetesCheckUnusedCommand(*kubernetes, exit_code);
+  AddKubernetesRemoveOldStoresCommand(*kubernetes, exit_code);
 }
 
 void AddQuotaCommands(CLI::App& app, int* exit_code) {

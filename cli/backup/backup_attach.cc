@@ -4,6 +4,7 @@
 #include <string>
 
 #include "cli/backup/store_cluster.h"
+#include "cli/backup/store_commands.h"
 #include "cli/backup/store_options.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
@@ -54,6 +55,10 @@ absl::Status RunAttach(const AttachOptions& options) {
 }
 
 }  // namespace
+
+absl::Status RunBackupAttach(const ClusterLocation& location, const BackupStoreOptions& store) {
+  return RunAttach({location, store});
+}
 
 void AddBackupAttachCommand(CLI::App& backup, int* exit_code) {
   auto options = std::make_shared<AttachOptions>();

@@ -1,10 +1,12 @@
 // `openefs backup set-store`: chooses where new backups go.
 #include <CLI/CLI.hpp>
+#include <filesystem>
 #include <memory>
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "cli/backup/store_cluster.h"
+#include "cli/backup/store_commands.h"
 #include "cli/backup/store_directory.h"
 #include "cli/backup/store_options.h"
 #include "cli/input/command.h"
@@ -12,6 +14,7 @@
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
+#include "common/helm_release.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
 #include "control/backup/store_prober.h"
@@ -25,7 +28,21 @@ struct SetStoreOptions {
   BackupStoreOptions store;
 };
 
+// The image has no program that could copy the file out, and it would be lost with the pod's data.
+absl::Status CheckKeyLeavesPod(const std::string& key_file) {
+  std::error_code unknown;
+  if (!FindHelmRelease() || std::filesystem::exists(key_file, unknown)) return absl::OkStatus();
+  for (const char* own : {"/tmp", "/dev/shm", "/etc/openefs", "/var/lib/openefs", "/disks"}) {
+    if (!LiesIn(key_file, own)) continue;
+    return absl::FailedPreconditionError(
+        "nobody could fetch a recovery key from this pod: set the chart's value backups.store "
+        "instead (docs/users/kubernetes.md)");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RunSetStore(const SetStoreOptions& options) {
+  OPENEFS_RETURN_IF_ERROR(CheckKeyLeavesPod(options.store.recovery_key_file));
   const absl::StatusOr<control::StoreAccess> access = PermanentStoreAccess(options.store);
   if (!access.ok()) return access.status();
   const std::string& url = access->location.url();
@@ -65,6 +82,10 @@ absl::Status RunSetStore(const SetStoreOptions& options) {
 }
 
 }  // namespace
+
+absl::Status RunBackupSetStore(const ClusterLocation& location, const BackupStoreOptions& store) {
+  return RunSetStore({location, store});
+}
 
 void AddBackupSetStoreCommand(CLI::App& backup, int* exit_code) {
   auto options = std::make_shared<SetStoreOptions>();

@@ -90,6 +90,7 @@ absl::StatusOr<control::StoreAccess> StoreAccessOf(const BackupStoreOptions& opt
   if (options.machine_role) return access;
   KmsSettings source;
   source.profile = options.profile;
+  source.credentials_file = options.credentials_file;
   const absl::StatusOr<control::Credentials> credentials = control::FindCredentials(source);
   if (absl::IsNotFound(credentials.status())) {
     return absl::InvalidArgumentError(

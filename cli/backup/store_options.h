@@ -24,6 +24,7 @@ struct BackupStoreOptions {
   std::string ca_file;
   std::string profile;
   bool machine_role = false;
+  std::string credentials_file;  // empty: as the AWS CLI
 };
 
 // Adds the store as a positional argument, its recovery key and the S3 options.

@@ -23,6 +23,7 @@
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
 #include "common/assign_or_return.h"
+#include "common/helm_release.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
 #include "control/audit/pending_events.h"
@@ -167,7 +168,12 @@ absl::Status RecoverGroups(metadata::OfflineRecovery& node, const std::vector<Gr
   return absl::OkStatus();
 }
 
+void PrintStepsOfPod() {
+  std::printf("Next: clear the value stopMetadataOf, and continue as in %s.\n", kPodRunbook);
+}
+
 void PrintStepsOfSingleHost() {
+  if (FindHelmRelease()) return PrintStepsOfPod();
   std::puts(
       "Next:\n"
       "  1. Run `systemctl restart openefs.target`, and remount clients: they may cache lost "
@@ -177,6 +183,7 @@ void PrintStepsOfSingleHost() {
 }
 
 void PrintStepsOfCluster() {
+  if (FindHelmRelease()) return PrintStepsOfPod();
   std::puts(
       "Next:\n"
       "  1. Start this metadata node. Old members that are up rebuild from it.\n"
@@ -250,7 +257,9 @@ absl::Status RunRecover(const RecoverOptions& options) {
   if (chosen.empty()) {
     return absl::FailedPreconditionError(
         absl::StrCat("no group to recover on this node",
-                     repair.has_peers ? "" : "; start it with `systemctl start openefs-metadata`"));
+                     repair.has_peers || FindHelmRelease()
+                         ? ""
+                         : "; start it with `systemctl start openefs-metadata`"));
   }
   std::printf(
       "\nNode %u becomes the only voter of group%s %s. Every other replica is ERASED and rebuilt\n"

@@ -17,6 +17,7 @@
 #include "cli/input/confirm.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
+#include "common/helm_release.h"
 #include "common/host_port.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
@@ -181,7 +182,7 @@ absl::Status ReplaceHost(const ReplaceHostOptions& options) {
   if (!survey.ok()) return survey.status();
   if (safe = CheckHostIsReplaceable(options, *survey, *host); !safe.ok()) return safe;
   if (absl::Status removed = RemoveDeadHost(options, *survey, *host); !removed.ok()) return removed;
-  PrintJoinCommand(options, *survey, *host);
+  if (!FindHelmRelease()) PrintJoinCommand(options, *survey, *host);  // a pod joins by itself
   return absl::OkStatus();
 }
 

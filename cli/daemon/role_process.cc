@@ -21,6 +21,8 @@ namespace openefs::cli {
 namespace {
 
 constexpr int64_t kStartAgainMs = 500;
+// Each attempt logs its error, and may read a failing disk.
+constexpr int64_t kRetryFailedRoleMs = 10'000;
 
 // Null: there is nothing to renew, or whoever made the certificate does it.
 std::unique_ptr<control::CertificateRenewal> Renew(const RoleConfig& config,
@@ -94,8 +96,14 @@ void AddRoleCommand(CLI::App& app, Role role, const std::string& description, St
       ->required();
   const CLI::Option* const waits = command->add_flag("--wait")->description(
       "Wait for that file and for the cluster, instead of exiting");
-  command->callback([role, file, waits, start = std::move(start), exit_code] {
-    *exit_code = LoadAndRun(role, *file, waits->count() > 0, start);
+  auto retries = std::make_shared<bool>(false);
+  if (role == Role::kDataNode)
+    command->add_flag("--retry", *retries,
+                      "Try a disk that does not open again, instead of exiting");
+  command->callback([role, file, waits, retries, start = std::move(start), exit_code] {
+    do {
+      *exit_code = LoadAndRun(role, *file, waits->count() > 0, start);
+    } while (*exit_code != 0 && *retries && !ShutdownSignalledWithin(kRetryFailedRoleMs));
   });
 }
 

@@ -72,6 +72,10 @@ bool HoldsNode(const std::string& directory) {
   return std::filesystem::exists(directory + "/STORE", unknown);
 }
 
+std::string ClusterOfDirectory(const std::string& directory) {
+  return OwnerOfDirectory(directory).cluster_id;
+}
+
 absl::StatusOr<EarlierHost> RecognizeDisks(const HostOptions& options,
                                            std::vector<HostRole>* roles) {
   const auto is_earlier = [](const HostRole& role) {

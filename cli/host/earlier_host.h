@@ -11,6 +11,8 @@ namespace openefs::cli {
 
 // Whether `directory` is that of a metadata or data node.
 bool HoldsNode(const std::string& directory);
+// The id of that node's cluster. Empty: there is none.
+std::string ClusterOfDirectory(const std::string& directory);
 
 struct EarlierHost {
   std::string cluster_id;       // empty: no directory holds a node

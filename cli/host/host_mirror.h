@@ -8,9 +8,6 @@
 
 namespace openefs::cli {
 
-// Behind the name of the configuration file of a metadata node that must not start.
-inline constexpr char kStoppedSuffix[] = ".stopped";
-
 // It lies in a data node's directory, so it needs no rights of its own, and goes with that disk.
 std::string MirrorDirectoryOn(const RoleConfig& data_node);
 

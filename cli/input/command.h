@@ -22,6 +22,7 @@ void AddKubernetesSetUpCommand(CLI::App& kubernetes, int* exit_code);
 void AddKubernetesPreparePodCommand(CLI::App& kubernetes, int* exit_code);
 void AddKubernetesAgentCommand(CLI::App& kubernetes, int* exit_code);
 void AddKubernetesCheckUnusedCommand(CLI::App& kubernetes, int* exit_code);
+void AddKubernetesRemoveOldStoresCommand(CLI::App& kubernetes, int* exit_code);
 
 void AddBenchCommand(CLI::App& app, int* exit_code);
 

@@ -40,6 +40,7 @@ constexpr HelpExample kHelpExamples[] = {
     {"kubernetes prepare-pod", "--pod openefs-0 --disk first"},
     {"kubernetes agent", "--pod openefs-0 --disk first"},
     {"kubernetes check-unused", "--driver-name openefs.csi"},
+    {"kubernetes remove-old-stores", ""},
     {"cluster", "status"},
     {"cluster status", "--config /etc/openefs/control.yaml"},
     {"cluster init", "--az az-a --disk /mnt/disk1 --subnet az-a=10.0.1.128/25"},

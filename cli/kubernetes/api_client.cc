@@ -79,6 +79,14 @@ absl::Status KubernetesClient::Replace(const std::string& path, const boost::jso
   return Call("PUT", path, boost::json::serialize(object)).status();
 }
 
+absl::Status KubernetesClient::Patch(const std::string& path, const boost::json::value& patch) {
+  return Call("PATCH", path, boost::json::serialize(patch)).status();
+}
+
+absl::Status KubernetesClient::Delete(const std::string& path) {
+  return Call("DELETE", path).status();
+}
+
 absl::Status KubernetesClient::ForEach(
     const std::string& collection, const std::function<void(const boost::json::value&)>& visit) {
   std::string next;  // in URL-safe base64
@@ -100,7 +108,9 @@ absl::StatusOr<boost::json::value> KubernetesClient::Call(const char* method,
   control::HttpRequest request;
   request.method = method;
   request.target = path;
-  request.headers = {{"authorization", "Bearer " + token}, {"content-type", "application/json"}};
+  request.headers = {{"authorization", "Bearer " + token},
+                     {"content-type", request.method == "PATCH" ? "application/merge-patch+json"
+                                                                : "application/json"}};
   request.body = std::move(body);
   const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + patience_ms_;
   while (true) {

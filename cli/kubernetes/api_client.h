@@ -28,6 +28,9 @@ class KubernetesClient {
   absl::StatusOr<boost::json::value> Get(const std::string& path);
   absl::Status Create(const std::string& collection, const boost::json::value& object);
   absl::Status Replace(const std::string& path, const boost::json::value& object);
+  // A JSON merge patch (RFC 7386).
+  absl::Status Patch(const std::string& path, const boost::json::value& patch);
+  absl::Status Delete(const std::string& path);
   // Reads the collection page by page.
   absl::Status ForEach(const std::string& collection,
                        const std::function<void(const boost::json::value&)>& visit);

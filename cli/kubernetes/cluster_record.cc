@@ -4,16 +4,19 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "common/assign_or_return.h"
+#include "common/helm_release.h"
 #include "common/hex.h"
 #include "common/return_if_error.h"
 
 namespace openefs::cli {
 namespace {
 
-// Each lost race is another pod's success, and each pod changes the record twice at most.
-constexpr int kMaxRecordRaces = 32;
+// Each lost race is another pod's success, and a starting pod changes the record a few times.
+constexpr int kMaxRecordRaces = 64;
 
 std::string RecordPath(const KubernetesClient& api, const std::string& name) {
   return api.Namespaced(absl::StrCat("configmaps/", name, "-cluster"));
@@ -34,15 +37,23 @@ ClusterRecord RecordIn(const boost::json::value& config_map) {
   ClusterRecord record;
   record.cluster_id = HexToBytes(TextAt(config_map, "/data/cluster-id"));
   record.authority = TextAt(config_map, "/data/ca.pem");
+  record.backup_problem = TextAt(config_map, absl::StrCat("/data/", kBackupProblemKey));
   boost::json::error_code missing;
   const boost::json::value* const data = config_map.find_pointer("/data", missing);
   if (data == nullptr || !data->is_object()) return record;
   for (const auto& field : data->get_object()) {
-    absl::string_view pod(field.key().data(), field.key().size());
-    if (absl::ConsumeSuffix(&pod, ".zone")) {
-      record.zones[std::string(pod)] = TextAt(field.value(), "");
-    } else if (absl::ConsumeSuffix(&pod, ".empty")) {
-      record.empty_pods.emplace(pod);
+    absl::string_view name(field.key().data(), field.key().size());
+    const std::string text = TextAt(field.value(), "");
+    if (absl::ConsumeSuffix(&name, ".zone")) {
+      record.zones[std::string(name)] = text;
+    } else if (absl::ConsumeSuffix(&name, ".empty")) {
+      record.empty_pods.emplace(name);
+    } else if (absl::ConsumeSuffix(&name, ".disks")) {
+      record.disks[std::string(name)] = absl::StrSplit(text, ' ', absl::SkipEmpty());
+    } else if (absl::ConsumeSuffix(&name, ".path")) {
+      record.disk_paths[std::string(name)] = text;
+    } else if (absl::ConsumeSuffix(&name, kNodeZoneSuffix)) {
+      record.node_zones[std::string(name)] = text;
     }
   }
   return record;
@@ -52,6 +63,10 @@ boost::json::object DataOfRecord(const ClusterRecord& record) {
   boost::json::object data;
   for (const auto& [pod, zone] : record.zones) data[pod + ".zone"] = zone;
   for (const std::string& pod : record.empty_pods) data[pod + ".empty"] = "true";
+  for (const auto& [pod, disks] : record.disks) data[pod + ".disks"] = absl::StrJoin(disks, " ");
+  for (const auto& [disk, path] : record.disk_paths) data[disk + ".path"] = path;
+  for (const auto& [pod, zone] : record.node_zones) data[pod + kNodeZoneSuffix] = zone;
+  if (!record.backup_problem.empty()) data[kBackupProblemKey] = record.backup_problem;
   if (!record.cluster_id.empty()) data["cluster-id"] = absl::BytesToHexString(record.cluster_id);
   if (!record.authority.empty()) data["ca.pem"] = record.authority;
   return data;

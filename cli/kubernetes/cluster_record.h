@@ -14,10 +14,14 @@
 namespace openefs::cli {
 
 struct ClusterRecord {
-  std::map<std::string, std::string> zones;  // of every pod, by its name
-  std::set<std::string> empty_pods;          // that found no cluster on their volumes
-  std::string cluster_id;                    // 16 bytes; empty: no pod has a cluster
-  std::string authority;                     // PEM
+  std::map<std::string, std::string> zones;            // of every pod, by its name
+  std::set<std::string> empty_pods;                    // that found no cluster on their volumes
+  std::string cluster_id;                              // 16 bytes; empty: no pod has a cluster
+  std::string authority;                               // PEM
+  std::map<std::string, std::set<std::string>> disks;  // that have data nodes, by pod
+  std::map<std::string, std::string> disk_paths;       // by the disks' names
+  std::map<std::string, std::string> node_zones;       // as in HelmRelease
+  std::string backup_problem;                          // as in HelmRelease
 
   bool operator==(const ClusterRecord&) const = default;
 };

@@ -1,4 +1,4 @@
-// `openefs kubernetes check-unused`: the chart's job before an uninstallation. Without the driver,
+// `openefs kubernetes check-unused`: the chart's job before nodes lose the driver. Without it,
 // pods with its volumes would hang, and could not be deleted.
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -32,7 +32,7 @@ bool MountsOneOf(const boost::json::value& pod, const std::set<std::string>& cla
   });
 }
 
-absl::Status CheckDriverIsUnused(const std::string& driver) {
+absl::Status CheckDriverIsUnused(const std::string& driver, const std::set<std::string>& nodes) {
   OPENEFS_ASSIGN_OR_RETURN(const auto api, KubernetesClient::InPod(kUnusedCheckPatienceMs));
   std::map<std::string, std::set<std::string>> claims;  // by namespace
   const auto note_claim = [&](const boost::json::value& volume) {
@@ -44,6 +44,7 @@ absl::Status CheckDriverIsUnused(const std::string& driver) {
   std::vector<std::string> users;
   for (const auto& each : claims) {
     const auto note_user = [&](const boost::json::value& pod) {
+      if (!nodes.empty() && !nodes.contains(TextAt(pod, "/spec/nodeName"))) return;
       if (!MountsOneOf(pod, each.second)) return;
       users.push_back(absl::StrCat(each.first, "/", TextAt(pod, "/metadata/name")));
     };
@@ -65,8 +66,10 @@ void AddKubernetesCheckUnusedCommand(CLI::App& kubernetes, int* exit_code) {
   CLI::App* check =
       kubernetes.add_subcommand("check-unused", "Fail if any pod uses a volume of the CSI driver");
   check->add_option("--driver-name", *driver, "Name of the CSI driver")->required();
-  check->callback([driver, exit_code] {
-    const absl::Status status = CheckDriverIsUnused(*driver);
+  auto nodes = std::make_shared<std::set<std::string>>();
+  check->add_option("--node", *nodes, "Only pods on this node; repeat for each");
+  check->callback([driver, nodes, exit_code] {
+    const absl::Status status = CheckDriverIsUnused(*driver, *nodes);
     *exit_code = status.ok() ? 0 : ReportError(status);
   });
 }

@@ -1,11 +1,6 @@
 // `openefs kubernetes prepare-pod`: the init container of the chart's pods. It finds the pod's
 // identity on its volume, or joins the cluster, or founds it, and then configures the roles.
-#include <grp.h>
-#include <unistd.h>
-
 #include <CLI/CLI.hpp>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <memory>
 #include <utility>
@@ -14,16 +9,23 @@
 #include "absl/strings/str_cat.h"
 #include "cli/connection/role_certificate.h"
 #include "cli/daemon/shutdown.h"
+#include "cli/host/earlier_host.h"
 #include "cli/input/command.h"
+#include "cli/kubernetes/block_volumes.h"
 #include "cli/kubernetes/cluster_record.h"
+#include "cli/kubernetes/pod_directories.h"
 #include "cli/kubernetes/pod_enrolment.h"
 #include "cli/kubernetes/pod_roles.h"
+#include "cli/kubernetes/state_volumes.h"
 #include "cli/output/report.h"
 #include "common/assign_or_return.h"
 #include "common/clock.h"
+#include "common/crypto/node_key.h"
 #include "common/files.h"
+#include "common/helm_release.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
+#include "common/tls/authority.h"
 #include "common/tls/trust.h"
 #include "metadata/mirror/mirror_copy.h"
 
@@ -31,67 +33,6 @@ namespace openefs::cli {
 namespace {
 
 constexpr int64_t kPrepareAgainMs = 1'000;
-// The user and group openefs of the image.
-constexpr uid_t kPodUser = 2049;
-
-std::string StatefulSetOf(const PodOptions& options) {
-  return options.pod.substr(0, options.pod.rfind('-'));
-}
-
-absl::Status MakePodDirectory(const std::filesystem::path& path) {
-  std::error_code error;
-  std::filesystem::create_directories(path, error);
-  if (!error && ::geteuid() == 0 && ::lchown(path.c_str(), kPodUser, kPodUser) != 0) {
-    error.assign(errno, std::generic_category());
-  }
-  if (error) return absl::PermissionDeniedError(absl::StrCat(path.string(), ": ", error.message()));
-  return SyncDirectory(path.parent_path());
-}
-
-// The chart mounts `indexDisk` at /index. Once a data node has its index outside its own disk, a
-// missing directory probably means a missing mount.
-absl::Status MakePodIndexDirectory(const PodOptions& options) {
-  if (::access("/index", F_OK) != 0) return absl::OkStatus();
-  for (size_t nth = 0; nth < options.disks.size(); ++nth) {
-    const std::string record = NewPodDataNode(options, "", nth).config.data_dir + "/index_place";
-    std::error_code unreadable;  // that data node reports its disk
-    if (std::filesystem::exists(record, unreadable)) return absl::OkStatus();
-  }
-  return MakePodDirectory("/index/openefs-index");
-}
-
-// Kubernetes leaves host directories to root. A known disk without its directory is probably not
-// mounted, so that its data node must fail rather than fill the disk below.
-absl::Status TakeVolumesAndDropRoot(const PodOptions& options) {
-  if (::geteuid() == 0 && ::chown(kPodStateDirectory, kPodUser, kPodUser) != 0) {
-    return absl::PermissionDeniedError(
-        absl::StrCat(kPodStateDirectory, ": ", std::strerror(errno)));
-  }
-  for (size_t nth = 0; nth < options.disks.size(); ++nth) {
-    const HostRole disk = NewPodDataNode(options, "", nth);
-    if (::access(StoredPodRolePath(disk.name).c_str(), F_OK) == 0) continue;
-    OPENEFS_RETURN_IF_ERROR(MakePodDirectory(disk.config.data_dir));
-  }
-  OPENEFS_RETURN_IF_ERROR(MakePodIndexDirectory(options));
-  if (::geteuid() != 0) return absl::OkStatus();
-  if (::setgroups(0, nullptr) == 0 && ::setgid(kPodUser) == 0 && ::setuid(kPodUser) == 0) {
-    return absl::OkStatus();
-  }
-  return absl::PermissionDeniedError(absl::StrCat("cannot drop root: ", std::strerror(errno)));
-}
-
-// The other containers mount some of these alone, and kubelet would create them for root.
-absl::Status MakeStateDirectories(const PodOptions& options) {
-  std::vector<std::string> names = {"metadata", "members", "config", "config/certificates",
-                                    "config/certificates/frontend"};
-  for (const std::string& disk : options.disks) {
-    names.push_back("config/certificates/datanode-" + disk);
-  }
-  for (const std::string& name : names) {
-    OPENEFS_RETURN_IF_ERROR(MakePodDirectory(std::filesystem::path(kPodStateDirectory) / name));
-  }
-  return absl::OkStatus();
-}
 
 // A metadata node that has lost its store cannot return under its id. One that has never started
 // loses nothing by getting another.
@@ -114,6 +55,36 @@ absl::StatusOr<bool> HasPodIdentity(const PodOptions& options) {
   return metadata != nullptr && !(is_empty && metadata->config.joins);
 }
 
+// Empty: no data disk of the pod has been part of a cluster.
+std::string ClusterOfPodDisks(const PodOptions& options) {
+  std::string cluster_id;
+  for (size_t nth = 0; nth < options.disks.size() && cluster_id.empty(); ++nth)
+    cluster_id = ClusterOfDirectory(NewPodDataNode(options, "", nth).config.data_dir);
+  return cluster_id;
+}
+
+absl::StatusOr<std::string> FindPodMirror(const PodOptions& options,
+                                          const std::string& cluster_id) {
+  return metadata::FindMirrorCopy({1, cluster_id, nullptr, "", PodMirrorDirectory(options)});
+}
+
+// For a pod whose data disks have outlived both its metadata and the record.
+absl::Status RecordClusterOfDisks(const PodOptions& options, const std::string& cluster_id,
+                                  ClusterRecord& record) {
+  const absl::StatusOr<std::string> mirror = FindPodMirror(options, cluster_id);
+  if (record.zones.size() > 1 || !mirror.ok()) {
+    return absl::UnavailableError(
+        "this pod's data disks may hold an existing cluster, but no pod with its metadata has "
+        "started. To give the data up, see docs/users/kubernetes.md");
+  }
+  OPENEFS_ASSIGN_OR_RETURN(const RootKeyPtr root_key, LoadRootKey(kPodRootKeyFile));
+  OPENEFS_RETURN_IF_ERROR(LoadNodeKey(*mirror, root_key).status());
+  OPENEFS_ASSIGN_OR_RETURN(const tls::Credential authority, tls::AuthorityOf(*root_key));
+  record.cluster_id = cluster_id;
+  record.authority = authority.certificate;
+  return absl::OkStatus();
+}
+
 // Only the first pod founds a cluster, and only when every pod has said that it has none.
 absl::Status GetPodIdentity(const PodOptions& options, KubernetesClient& api) {
   const std::string name = StatefulSetOf(options);
@@ -122,14 +93,17 @@ absl::Status GetPodIdentity(const PodOptions& options, KubernetesClient& api) {
       return absl::FailedPreconditionError(absl::StrCat(
           "the ConfigMap ", name, "-cluster does not know this pod: run `helm upgrade`"));
     }
-    if (record.cluster_id.empty()) record.empty_pods.insert(options.pod);
+    if (!record.cluster_id.empty()) return absl::OkStatus();
+    const std::string earlier = ClusterOfPodDisks(options);
+    if (!earlier.empty()) return RecordClusterOfDisks(options, earlier, record);
+    record.empty_pods.insert(options.pod);
     return absl::OkStatus();
   };
   OPENEFS_ASSIGN_OR_RETURN(const auto record, ChangeClusterRecord(api, name, report_empty));
   if (!record.cluster_id.empty()) {
     // The metadata node then refuses to start until `cluster recover` has run.
-    const metadata::NodeFiles first{1, record.cluster_id, nullptr, "", PodMirrorDirectory(options)};
-    const bool has_mirror = record.zones.size() == 1 && metadata::FindMirrorCopy(first).ok();
+    const bool has_mirror =
+        record.zones.size() == 1 && FindPodMirror(options, record.cluster_id).ok();
     return has_mirror ? FoundClusterInPod(options, record) : JoinClusterInPod(options, record);
   }
   for (const auto& [pod, zone] : record.zones) {
@@ -190,10 +164,29 @@ absl::Status EstablishPodIdentity(const PodOptions& options, KubernetesClient& a
   return RenewExpiredCertificates(roles);
 }
 
-absl::Status PreparePod(const PodOptions& options) {
+// For a pod on block volumes.
+absl::Status ArriveOnNode(const PodOptions& options, const std::string& node,
+                          KubernetesClient& api) {
+  OPENEFS_ASSIGN_OR_RETURN(const std::string zone,
+                           ReadNodeLabel(api, node, "topology.kubernetes.io~1zone"));
+  const auto record_zone = [&](ClusterRecord& record) {
+    record.node_zones[options.pod] = zone;
+    return absl::OkStatus();
+  };
+  absl::Status status = ChangeClusterRecord(api, StatefulSetOf(options), record_zone).status();
+  status.Update(EnlargeClaim(api, "state-" + options.pod, ReadPodSetting("state-size")));
+  status.Update(EnlargeClaim(api, "data-" + options.pod, ReadPodSetting("data-size")));
+  return status;
+}
+
+absl::Status PreparePod(const PodOptions& options, const std::string& node) {
   OPENEFS_ASSIGN_OR_RETURN(const auto api, KubernetesClient::InPod(/*patience_ms=*/0));
-  OPENEFS_RETURN_IF_ERROR(TakeVolumesAndDropRoot(options));
-  OPENEFS_RETURN_IF_ERROR(MakeStateDirectories(options));
+  OPENEFS_RETURN_IF_ERROR(PreparePodDirectories(options));
+  // A member starts without the Kubernetes API.
+  if (const absl::Status noted =
+          node.empty() ? absl::OkStatus() : ArriveOnNode(options, node, *api);
+      !noted.ok())
+    Log(LogLevel::kWarning, "cli.pod_not_recorded", {{"why", noted.ToString()}});
   // Kubelet would try again too, but after up to five minutes.
   absl::Status logged;
   while (true) {
@@ -213,9 +206,11 @@ void AddKubernetesPreparePodCommand(CLI::App& kubernetes, int* exit_code) {
   CLI::App* prepare = kubernetes.add_subcommand(
       "prepare-pod", "Found or join the cluster if the pod's volume is empty; configure its roles");
   AddPodOptions(*prepare, options.get());
-  prepare->callback([options, exit_code] {
+  auto node = std::make_shared<std::string>();
+  prepare->add_option("--node", *node, "Name of the node, for a pod on block volumes");
+  prepare->callback([options, node, exit_code] {
     BlockShutdownSignals();
-    const absl::Status status = PreparePod(*options);
+    const absl::Status status = PreparePod(*options, *node);
     *exit_code = status.ok() ? 0 : ReportError(status);
   });
 }

@@ -1,28 +1,25 @@
 // `openefs kubernetes set-up`: the chart's job before each installation and upgrade. It creates
 // what must outlive the release, and refuses values that would cost the cluster its data.
 #include <CLI/CLI.hpp>
+#include <algorithm>
+#include <filesystem>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "cli/input/command.h"
-#include "cli/kubernetes/cluster_record.h"
-#include "cli/kubernetes/state_volumes.h"
+#include "cli/kubernetes/block_volumes.h"
+#include "cli/kubernetes/pod_places.h"
+#include "cli/kubernetes/pod_roles.h"
+#include "cli/kubernetes/release_secrets.h"
+#include "cli/kubernetes/volume_class.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
-#include "common/crypto/root_key.h"
-#include "common/random.h"
 #include "common/return_if_error.h"
 #include "common/tls/authority.h"
-#include "control/keys/access_key_admin.h"
-#include "control/provisioning/first_file_system.h"
 
 namespace openefs::cli {
 namespace {
@@ -31,153 +28,125 @@ constexpr int64_t kSetUpPatienceMs = 60'000;
 
 struct SetUpOptions {
   std::string name;
-  std::vector<std::string> nodes;  // NAME or NAME=ZONE
-  std::string own_node;
-  std::string path;
-  std::string root_key_secret;
-  bool generate_root_key = false;
-  std::vector<std::string> access_key_secrets;
+  NodeOptions nodes;
+  std::map<std::string, std::string> disks;  // paths by name; empty in the chart of release 0.2.0
+  std::string own_state;                     // where this node's --path is mounted; may be empty
+  BlockVolumeOptions volumes;
+  SecretOptions secrets;
+  std::map<std::string, std::string> settings;  // by role
 };
 
-struct PodPlace {
-  StateVolume volume;
-  std::string zone;
-};
-
-absl::Status CheckVolumeStays(const KubernetesClient& api, const StateVolume& present,
-                              const StateVolume& wanted) {
-  if (present.node == wanted.node && present.path == wanted.path) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      wanted.pod, " has its data in ", present.node, ":", present.path, ", not in ", wanted.node,
-      ":", wanted.path, ". Keep hostPath and the order of nodes. To replace a node, first delete ",
-      "the volume ", StateVolumeName(api, wanted.pod), " with its claim and its pod"));
-}
-
-// `given` is an entry of --node. Empty: the node on which the pod already is, or else this job.
-absl::StatusOr<PodPlace> PlacePod(const SetUpOptions& options, const ClusterRecord& record,
-                                  const std::string& pod, const std::string& given,
-                                  KubernetesClient& api) {
-  std::pair<std::string, std::string> entry = absl::StrSplit(given, absl::MaxSplits('=', 1));
-  auto& [node, zone] = entry;
-  OPENEFS_ASSIGN_OR_RETURN(const std::optional<StateVolume> present, FindStateVolume(api, pod));
-  if (node.empty()) node = present ? present->node : options.own_node;
-  const StateVolume volume{pod, node, options.path};
-  if (present) OPENEFS_RETURN_IF_ERROR(CheckVolumeStays(api, *present, volume));
-  if (present && record.zones.contains(pod) && !record.cluster_id.empty()) {
-    const std::string& recorded = record.zones.at(pod);
-    if (zone.empty() || zone == recorded) return PodPlace{volume, recorded};
-    return absl::FailedPreconditionError(
-        absl::StrCat(node, " is in zone ", recorded, ", and cannot move to ", zone));
-  }
-  OPENEFS_ASSIGN_OR_RETURN(const std::string label,
-                           ReadNodeLabel(api, node, "topology.kubernetes.io~1zone"));
-  if (zone.empty()) zone = label.empty() ? node : label;
-  return PodPlace{volume, zone};
-}
-
-absl::Status CheckPodZones(const std::vector<PodPlace>& places) {
-  constexpr size_t kMaxZoneBytes = 64;  // as the cluster map
-  std::set<std::string> zones;
-  for (const PodPlace& place : places) {
-    zones.insert(place.zone);
-    if (place.zone.size() <= kMaxZoneBytes) continue;
-    return absl::InvalidArgumentError(absl::StrCat("the name of ", place.volume.node,
-                                                   " is too long for a zone: give it a `zone`"));
-  }
-  if (places.size() == 1 || zones.size() >= control::kFewestHosts) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat("the nodes must be in three zones, but are in ", zones.size(),
-                   ". A node's `zone` overrides its label topology.kubernetes.io/zone"));
-}
-
-absl::StatusOr<std::vector<PodPlace>> PlacePods(const SetUpOptions& options,
-                                                const ClusterRecord& record,
-                                                KubernetesClient& api) {
-  const auto nodes = options.nodes.empty() ? std::vector<std::string>(1) : options.nodes;
-  OPENEFS_ASSIGN_OR_RETURN(const std::optional<StateVolume> dropped,
-                           FindStateVolume(api, PodName(options.name, nodes.size())));
-  if (dropped) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("`nodes` lacks ", dropped->node, ", which holds the data of ", dropped->pod,
-                     ". List all nodes; docs/users/kubernetes.md says how to remove one"));
-  }
-  std::vector<PodPlace> places;
-  for (const std::string& node : nodes) {
-    OPENEFS_ASSIGN_OR_RETURN(
-        PodPlace place, PlacePod(options, record, PodName(options.name, places.size()), node, api));
-    places.push_back(std::move(place));
-  }
-  OPENEFS_RETURN_IF_ERROR(CheckPodZones(places));
-  return places;
-}
-
-// Returns the Secret's text under `key`. A missing Secret is created with `fresh`, or is NOT_FOUND
-// if that is empty.
-absl::StatusOr<std::string> ProvideSecret(KubernetesClient& api, const std::string& name,
-                                          const std::string& key, const std::string& fresh) {
-  const std::string path = api.Namespaced("secrets/" + name);
-  absl::StatusOr<boost::json::value> secret = api.Get(path);
-  if (absl::IsNotFound(secret.status()) && !fresh.empty()) {
-    boost::json::object made;
-    made["metadata"].emplace_object()["name"] = name;
-    made["stringData"].emplace_object()[key] = fresh;
-    const absl::Status created = api.Create(api.Namespaced("secrets"), made);
-    if (!created.ok() && !absl::IsAborted(created)) return created;
-    SafePrintf("created the Secret %s\n", name);
-    secret = api.Get(path);
-  }
-  if (!secret.ok()) return secret.status();
-  std::string text;
-  if (absl::Base64Unescape(TextAt(*secret, "/data/" + key), &text) && !text.empty()) return text;
-  return absl::InvalidArgumentError(absl::StrCat("the Secret ", name, " has no key ", key));
-}
-
-absl::StatusOr<SealingKey> ProvideRootKey(const SetUpOptions& options, const ClusterRecord& record,
-                                          KubernetesClient& api) {
-  std::string fresh;
-  if (options.generate_root_key && record.cluster_id.empty()) {
-    fresh = absl::BytesToHexString(SystemRandom::Get()->Bytes(SealingKey::kBytes)) + "\n";
-  }
-  const std::string& name = options.root_key_secret;
-  const absl::StatusOr<std::string> text = ProvideSecret(api, name, "root-key", fresh);
-  if (absl::IsNotFound(text.status())) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("there is no Secret ", name, " with the root key",
-                     record.cluster_id.empty() ? "" : ", and a new key would not open the disks",
-                     ": kubectl create secret generic ", name, " --from-file root-key"));
-  }
-  if (!text.ok()) return text.status();
-  absl::StatusOr<SealingKey> key = ParseRootKey(*text);
-  if (key.ok()) return key;
-  return absl::InvalidArgumentError(
-      absl::StrCat("root-key in the Secret ", name, ": ", key.status().message()));
-}
-
-absl::Status SetUpRelease(const SetUpOptions& options) {
-  OPENEFS_ASSIGN_OR_RETURN(const auto api, KubernetesClient::InPod(kSetUpPatienceMs));
-  OPENEFS_ASSIGN_OR_RETURN(const ClusterRecord before, ReadClusterRecord(*api, options.name));
-  OPENEFS_ASSIGN_OR_RETURN(const std::vector<PodPlace> places, PlacePods(options, before, *api));
-  OPENEFS_ASSIGN_OR_RETURN(const SealingKey root_key, ProvideRootKey(options, before, *api));
-  for (const std::string& secret : options.access_key_secrets) {
-    const std::string fresh =
-        absl::StrCat("[default]\naws_access_key_id = ", control::RandomAccessKeyId(),
-                     "\naws_secret_access_key = ", control::RandomAccessSecret(), "\n");
-    OPENEFS_RETURN_IF_ERROR(ProvideSecret(*api, secret, "credentials", fresh).status());
-  }
+// Records the change, unless it or the Secrets are refused.
+absl::Status ProvideKeysAndRecord(KubernetesClient& api, const SetUpOptions& options,
+                                  ClusterRecord before, bool has_volumes,
+                                  const std::function<absl::Status(ClusterRecord&)>& change) {
+  OPENEFS_RETURN_IF_ERROR(change(before));
+  OPENEFS_ASSIGN_OR_RETURN(
+      const SealingKey root_key,
+      ProvideSecrets(api, options.secrets, has_volumes || !before.cluster_id.empty()));
   // The driver's pods cannot start without the authority, which follows from the root key.
   OPENEFS_ASSIGN_OR_RETURN(const tls::Credential authority, tls::AuthorityOf(root_key));
+  const auto with_authority = [&](ClusterRecord& record) {
+    if (record.cluster_id.empty()) record.authority = authority.certificate;
+    return change(record);
+  };
+  return ChangeClusterRecord(api, options.name, with_authority).status();
+}
+
+// In a new Kubernetes cluster, only the node itself shows an earlier installation.
+absl::StatusOr<bool> HasStateOnNodes(KubernetesClient& api, const SetUpOptions& options,
+                                     const std::vector<PodPlace>& places) {
+  for (const PodPlace& place : places) {
+    OPENEFS_ASSIGN_OR_RETURN(const auto volume, FindStateVolume(api, place.volume.pod));
+    if (volume) return true;
+    if (options.own_state.empty() || place.volume.node != options.nodes.own_node) continue;
+    std::error_code error;
+    if (std::filesystem::exists(options.own_state + "/config/metadata.yaml", error)) return true;
+  }
+  return false;
+}
+
+absl::Status SetUpOnNodes(KubernetesClient& api, const SetUpOptions& options,
+                          const ClusterRecord& before) {
+  std::map<std::string, std::string> present_disks;
+  if (!options.disks.empty()) {
+    OPENEFS_ASSIGN_OR_RETURN(const BlockVolumes volumes, FindBlockVolumes(api, options.name));
+    if (volumes.MayHoldData() || !volumes.claims.empty()) {
+      return absl::FailedPreconditionError(
+          "volumes.storageClass is missing, but this release has block volumes. Pass all of the "
+          "release's values, or --reuse-values");
+    }
+    OPENEFS_ASSIGN_OR_RETURN(present_disks, ReadPresentDisks(api, options.name));
+  }
+  OPENEFS_ASSIGN_OR_RETURN(const auto places, PlacePods(options.name, options.nodes, before, api));
+  OPENEFS_ASSIGN_OR_RETURN(const bool has_state, HasStateOnNodes(api, options, places));
   const auto record_pods = [&](ClusterRecord& record) {
     record.zones.clear();
     for (const PodPlace& place : places) record.zones[place.volume.pod] = place.zone;
-    if (record.cluster_id.empty()) record.authority = authority.certificate;
-    return absl::OkStatus();
+    return options.disks.empty() ? absl::OkStatus()
+                                 : ChangeDisks(present_disks, options.disks, record);
   };
-  OPENEFS_RETURN_IF_ERROR(ChangeClusterRecord(*api, options.name, record_pods).status());
+  OPENEFS_RETURN_IF_ERROR(ProvideKeysAndRecord(api, options, before, has_state, record_pods));
   for (const PodPlace& place : places) {
-    OPENEFS_RETURN_IF_ERROR(ProvideStateVolume(*api, place.volume));
+    OPENEFS_RETURN_IF_ERROR(ProvideStateVolume(api, place.volume));
     SafePrintf("%s runs on %s, in zone %s\n", place.volume.pod, place.volume.node, place.zone);
   }
   return absl::OkStatus();
+}
+
+// Each pod is a zone of its own, because its node changes.
+absl::Status SetUpOnVolumes(KubernetesClient& api, const SetUpOptions& options,
+                            const ClusterRecord& before) {
+  const std::string& name = options.name;
+  OPENEFS_ASSIGN_OR_RETURN(const auto on_node, FindStateVolume(api, PodName(name, 0)));
+  const auto is_own_zone = [](const auto& pod) { return pod.first == pod.second; };
+  if (on_node || !std::ranges::all_of(before.zones, is_own_zone)) {
+    return absl::FailedPreconditionError(
+        "volumes.storageClass: this release keeps its data in its nodes' directories. "
+        "docs/users/kubernetes.md says how to move to block volumes");
+  }
+  OPENEFS_ASSIGN_OR_RETURN(const BlockVolumes present, FindBlockVolumes(api, name));
+  OPENEFS_ASSIGN_OR_RETURN(
+      const boost::json::object storage_class,
+      PlanVolumeClass(api, name, options.volumes.storage_class, present.MayHoldData()));
+  const boost::json::value* const expands = storage_class.if_contains("allowVolumeExpansion");
+  OPENEFS_RETURN_IF_ERROR(
+      CheckBlockVolumes(name, options.volumes, present, expands != nullptr && *expands == true));
+  const auto record_pods = [&](ClusterRecord& record) {
+    record.zones.clear();
+    for (size_t nth = 0; nth < options.volumes.pods; ++nth)
+      record.zones[PodName(name, nth)] = PodName(name, nth);
+    return absl::OkStatus();
+  };
+  OPENEFS_RETURN_IF_ERROR(
+      ProvideKeysAndRecord(api, options, before, present.MayHoldData(), record_pods));
+  OPENEFS_RETURN_IF_ERROR(ProvideVolumeClass(api, storage_class));
+  return ProvideBlockVolumes(api, name, options.volumes, present);
+}
+
+absl::Status SetUpRelease(const SetUpOptions& options) {
+  for (const Role role : {Role::kMetadata, Role::kDataNode, Role::kFrontend, Role::kControl}) {
+    if (!options.settings.contains(RoleName(role))) continue;
+    OPENEFS_RETURN_IF_ERROR(CheckPodSettings(role, options.settings.at(RoleName(role))));
+  }
+  OPENEFS_ASSIGN_OR_RETURN(const auto api, KubernetesClient::InPod(kSetUpPatienceMs));
+  OPENEFS_ASSIGN_OR_RETURN(const ClusterRecord before, ReadClusterRecord(*api, options.name));
+  return options.volumes.storage_class.empty() ? SetUpOnNodes(*api, options, before)
+                                               : SetUpOnVolumes(*api, options, before);
+}
+
+void AddSecretOptions(CLI::App& set_up, SecretOptions* options) {
+  set_up.add_option("--root-key-secret", options->root_key, "Secret of the root key")->required();
+  set_up.add_flag("--generate-root-key", options->generates_root_key,
+                  "Create that Secret for a new cluster");
+  set_up.add_option("--access-key-secret", options->access_keys,
+                    "Secret to create with an access key; repeat for each");
+  set_up.add_option("--recovery-key-secret", options->recovery_key,
+                    "Secret of the backups' recovery key");
+  set_up.add_flag("--generate-recovery-key", options->generates_recovery_key,
+                  "Create that Secret if it is missing");
+  set_up.add_option("--bucket-key-secret", options->bucket_key,
+                    "Secret that must hold the keys of the backups' bucket");
 }
 
 }  // namespace
@@ -187,16 +156,21 @@ void AddKubernetesSetUpCommand(CLI::App& kubernetes, int* exit_code) {
   CLI::App* set_up = kubernetes.add_subcommand(
       "set-up", "Create the keys and volumes of a Helm release, unless they exist");
   set_up->add_option("--name", options->name, "Name of the StatefulSet")->required();
-  set_up->add_option("--node", options->nodes,
+  set_up->add_option("--node", options->nodes.nodes,
                      "NAME or NAME=ZONE of each pod's node, in order. Default: one pod");
-  set_up->add_option("--own-node", options->own_node, "Node of a new single pod")->required();
-  set_up->add_option("--path", options->path, "Directory of each pod's volume")->required();
-  set_up->add_option("--root-key-secret", options->root_key_secret, "Secret of the root key")
-      ->required();
-  set_up->add_flag("--generate-root-key", options->generate_root_key,
-                   "Create that Secret for a new cluster");
-  set_up->add_option("--access-key-secret", options->access_key_secrets,
-                     "Secret to create with an access key; repeat for each");
+  set_up->add_option("--own-node", options->nodes.own_node, "Node of a new single pod")->required();
+  set_up->add_option("--path", options->nodes.path, "Directory of each pod's volume")->required();
+  set_up->add_option("--own-state", options->own_state, "Where this node's --path is mounted");
+  set_up->add_option("--disk", options->disks, "Name and path of a data disk; repeat for each");
+  BlockVolumeOptions& volumes = options->volumes;
+  set_up->add_option("--storage-class", volumes.storage_class, "Use block volumes of this class")
+      ->needs(set_up->add_option("--state-size", volumes.state_size, "Of each metadata volume"))
+      ->needs(set_up->add_option("--data-size", volumes.data_size, "Of each data volume"));
+  set_up->add_option("--pods", volumes.pods, "Number of pods on block volumes")
+      ->check(CLI::IsMember({1, 3}));
+  set_up->add_option("--settings", options->settings,
+                     "A role and its configuration keys, to check");
+  AddSecretOptions(*set_up, &options->secrets);
   set_up->callback([options, exit_code] {
     const absl::Status status = SetUpRelease(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

@@ -69,32 +69,59 @@ absl::Status EnrolPodDisk(HostRole disk, const RoleConfig& speaker, const pb::Cl
   return absl::OkStatus();
 }
 
-// So that the disk can be listed again, as a new node.
-absl::Status ForgetRemovedDataNodes(const pb::ClusterMap& map) {
-  OPENEFS_ASSIGN_OR_RETURN(const std::vector<HostRole> roles, ReadPodRoles());
+// Of a stored data node, whose directory is /disks/NAME/openefs.
+std::string DiskNameOf(const HostRole& role) {
+  return std::filesystem::path(role.config.data_dir).parent_path().filename();
+}
+
+// Set-up refuses such values, unless the record of the disks was lost with the namespace.
+absl::Status CheckDisksAreListed(const PodOptions& options, const std::vector<HostRole>& roles,
+                                 const pb::ClusterMap& map) {
   for (const HostRole& role : roles) {
-    if (role.config.role != Role::kDataNode) continue;
-    const pb::DataNode* const node = control::FindDataNode(map, role.config.node_id);
-    if (node == nullptr || node->status() != pb::NODE_GONE) continue;
-    std::error_code error;
-    const bool runs = std::filesystem::exists(ConfigPath(kPodConfigDirectory, role.name), error);
-    if (!runs && !error) std::filesystem::remove(StoredPodRolePath(role.name), error);
-    if (error) return absl::InternalError(absl::StrCat(role.name, ": ", error.message()));
+    if (role.config.role != Role::kDataNode || control::PlacesOn(map, role.config.node_id) == 0 ||
+        std::ranges::count(options.disks, DiskNameOf(role)) > 0)
+      continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("the chart's value `disks` lacks the disk of data node ", role.config.node_id,
+                     ": list the disks of the earlier installation"));
   }
   return absl::OkStatus();
 }
 
 }  // namespace
 
+absl::StatusOr<std::set<std::string>> RetireRemovedDisks(const PodOptions& options,
+                                                         const pb::ClusterMap& map) {
+  OPENEFS_ASSIGN_OR_RETURN(const std::vector<HostRole> roles, ReadPodRoles());
+  std::set<std::string> used;
+  for (const HostRole& role : roles) {
+    if (role.config.role != Role::kDataNode) continue;
+    const pb::DataNode* const node = control::FindDataNode(map, role.config.node_id);
+    if (node == nullptr || node->status() != pb::NODE_GONE) {
+      if (std::ranges::count(options.disks, DiskNameOf(role)) > 0) used.insert(DiskNameOf(role));
+      continue;
+    }
+    std::error_code error;
+    std::filesystem::remove(ConfigPath(kPodConfigDirectory, role.name), error);
+    if (!error)
+      std::filesystem::rename(StoredPodRolePath(role.name), RemovedPodRolePath(role.name), error);
+    if (error) return absl::InternalError(absl::StrCat(role.name, ": ", error.message()));
+    Log(LogLevel::kInfo, "cli.disk_retired", {{"disk", role.name}, {"node", role.config.node_id}});
+  }
+  return used;
+}
+
 absl::Status EnrolPodDisks(const PodOptions& options, const RoleConfig& speaker,
                            metadata::MetadataClient& client) {
   OPENEFS_ASSIGN_OR_RETURN(const pb::ClusterState state, control::GetClusterState(client));
-  OPENEFS_RETURN_IF_ERROR(ForgetRemovedDataNodes(state.map()));
+  OPENEFS_RETURN_IF_ERROR(RetireRemovedDisks(options, state.map()).status());
   OPENEFS_ASSIGN_OR_RETURN(const std::vector<HostRole> roles, ReadPodRoles());
+  OPENEFS_RETURN_IF_ERROR(CheckDisksAreListed(options, roles, state.map()));
   absl::Status registered;
   for (size_t nth = 0; nth < options.disks.size(); ++nth) {
     const HostRole disk = NewPodDataNode(options, speaker.az, nth);
     const HostRole* const stored = FindPodRole(roles, disk.name);
+    if (stored == nullptr && ReadSmallFile(RemovedPodRolePath(disk.name)).ok()) continue;
     if (stored == nullptr)
       OPENEFS_RETURN_IF_ERROR(EnrolPodDisk(disk, speaker, state.map(), client));
     if (stored == nullptr || !control::FindDataNode(state.map(), stored->config.node_id)) {

@@ -4,20 +4,22 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <filesystem>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "cli/host/addresses.h"
 #include "cli/host/enrolled_role.h"
 #include "cli/host/host_mirror.h"
 #include "common/assign_or_return.h"
 #include "common/config/print_role_config.h"
 #include "common/files.h"
+#include "common/helm_release.h"
+#include "common/host_port.h"
 #include "common/return_if_error.h"
 
 namespace openefs::cli {
 namespace {
-
-constexpr char kPodSettingsDirectory[] = "/run/openefs/settings";
 
 HostOptions HostOfPod(const std::string& zone = "") {
   HostOptions host;
@@ -30,27 +32,34 @@ HostOptions HostOfPod(const std::string& zone = "") {
 
 std::string InitialHostsPath() { return HostOfPod().config_dir + "/initial-hosts"; }
 
-absl::StatusOr<std::string> WithPodSettings(const RoleConfig& config) {
-  const std::string path = ConfigPath(kPodSettingsDirectory, RoleName(config.role));
-  OPENEFS_ASSIGN_OR_RETURN(const std::string settings, ReadSmallFile(path));
+absl::StatusOr<std::string> WithPodSettings(RoleConfig config, const std::string& settings) {
+  // Kubelet probes the pod's first address, which may be of either family.
+  config.metrics_listen = JoinHostPort("::", PortIn(config.metrics_listen));
   try {
     YAML::Node merged = YAML::Load(PrintRoleConfig(config));
     for (const auto& field : YAML::Load(settings)) merged[field.first.Scalar()] = field.second;
     return YAML::Dump(merged) + "\n";
   } catch (const YAML::Exception& error) {
-    return absl::InvalidArgumentError(absl::StrCat(path, ": ", error.msg));
+    return absl::InvalidArgumentError(
+        absl::StrCat("the settings of ", RoleName(config.role), ": ", error.msg));
   }
 }
 
-absl::Status WritePodConfig(const std::string& name, const RoleConfig& config,
-                            const char* suffix = "") {
-  OPENEFS_ASSIGN_OR_RETURN(const std::string text, WithPodSettings(config));
-  const std::string path = ConfigPath(kPodConfigDirectory, name) + suffix;
+absl::Status WriteWithSettings(const std::string& path, const RoleConfig& config,
+                               const std::string& settings) {
+  OPENEFS_ASSIGN_OR_RETURN(const std::string text, WithPodSettings(config, settings));
   OPENEFS_RETURN_IF_ERROR(WriteFileDurably(path, text));
   const absl::Status read = LoadRoleConfig(config.role, path).status();
   if (read.ok()) return read;
   return absl::InvalidArgumentError(absl::StrCat("the chart's value config.", RoleName(config.role),
                                                  " is wrong: ", read.message()));
+}
+
+absl::Status WritePodConfig(const std::string& name, const RoleConfig& config,
+                            const char* suffix = "") {
+  OPENEFS_ASSIGN_OR_RETURN(const std::string settings,
+                           ReadSmallFile(ConfigPath(kPodSettingsDirectory, RoleName(config.role))));
+  return WriteWithSettings(ConfigPath(kPodConfigDirectory, name) + suffix, config, settings);
 }
 
 // `cluster recover` needs the store for itself. Without its file, the metadata node waits.
@@ -65,6 +74,10 @@ void AddPodOptions(CLI::App& command, PodOptions* options) {
   command.add_option("--pod", options->pod, "Name of this pod and of its Service")->required();
   command.add_option("--disk", options->disks, "Name of a data disk below /disks; repeat for each")
       ->required();
+}
+
+std::string StatefulSetOf(const PodOptions& options) {
+  return options.pod.substr(0, options.pod.rfind('-'));
 }
 
 absl::StatusOr<std::vector<HostRole>> ReadPodRoles() {
@@ -110,6 +123,10 @@ std::string StoredPodRolePath(const std::string& name) {
   return ConfigPath(HostOfPod().config_dir, name);
 }
 
+std::string RemovedPodRolePath(const std::string& name) {
+  return StoredPodRolePath(name) + ".removed";
+}
+
 absl::Status WritePodConfigs(const PodOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(const std::vector<HostRole> roles, ReadPodRoles());
   for (const HostRole& role : roles) {
@@ -131,6 +148,20 @@ absl::Status WritePodConfigs(const PodOptions& options) {
     OPENEFS_RETURN_IF_ERROR(WritePodConfig(now.name, config));
   }
   return absl::OkStatus();
+}
+
+absl::Status CheckPodSettings(Role role, const std::string& settings) {
+  const PodOptions pod = {"pod", {"disk"}};
+  RoleConfig config =
+      (role == Role::kDataNode ? NewPodDataNode(pod, "zone", 0) : NewPodRole(pod, "zone", role))
+          .config;
+  config.cluster_id = std::string(16, 'c');
+  config.node_id = 1;
+  config.metadata_nodes = {{1, config.az, HostPort(pod.pod, kMetadataPort)}};
+  config.certificate = config.cluster_ca = "/certificate";
+  std::error_code reported_by_write;
+  const std::string directory = std::filesystem::temp_directory_path(reported_by_write);
+  return WriteWithSettings(ConfigPath(directory, RoleName(role)), config, settings);
 }
 
 absl::Status WriteInitialHosts(size_t hosts) {

@@ -26,6 +26,7 @@ struct PodOptions {
   std::vector<std::string> disks;  // each is mounted at /disks/NAME
 };
 void AddPodOptions(CLI::App& command, PodOptions* options);
+std::string StatefulSetOf(const PodOptions& options);
 
 // In the order of ReadHostRoles, with the data nodes of disks that the pod no longer has.
 absl::StatusOr<std::vector<HostRole>> ReadPodRoles();
@@ -43,9 +44,13 @@ absl::Status StoreEnrolledRole(const control::Enrolled& cluster, const control::
                                HostRole* role);
 absl::Status StorePodRole(const HostRole& role);
 std::string StoredPodRolePath(const std::string& name);
+// Where that file goes when the cluster has removed the data node. The disk then stays unused.
+std::string RemovedPodRolePath(const std::string& name);
 
 // Writes the files that the roles read. INVALID_ARGUMENT: a setting is wrong.
 absl::Status WritePodConfigs(const PodOptions& options);
+// Whether it would accept these keys of the chart's value `config`. Writes a temporary file.
+absl::Status CheckPodSettings(Role role, const std::string& settings);
 
 // The number of hosts that a cluster waits for, from the pod that founds it to its agent.
 absl::Status WriteInitialHosts(size_t hosts);

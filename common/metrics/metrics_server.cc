@@ -15,6 +15,7 @@
 
 #include <map>
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "common/clock.h"
 #include "common/metrics/gauge_table.h"
 #include "common/metrics/readiness.h"
@@ -152,12 +153,18 @@ class ExposerServer final : public MetricsServer {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<MetricsServer>> StartMetricsServer(const std::string& address) {
-  try {
-    return std::make_unique<ExposerServer>(address);
-  } catch (const std::exception&) {  // its text says nothing about the address or the reason
-    return absl::UnavailableError(
-        absl::StrCat("cannot serve metrics on ", address, ": not a free local address"));
+  std::vector<std::string> forms = {address};
+  // CivetWeb listens on both families at "+PORT", which fails on a kernel without IPv6.
+  if (absl::string_view port = address; absl::ConsumePrefix(&port, "[::]:"))
+    forms = {absl::StrCat("+", port), absl::StrCat("0.0.0.0:", port)};
+  for (const std::string& form : forms) {
+    try {
+      return std::make_unique<ExposerServer>(form);
+    } catch (const std::exception&) {  // its text says nothing about the address or the reason
+    }
   }
+  return absl::UnavailableError(
+      absl::StrCat("cannot serve metrics on ", address, ": not a free local address"));
 }
 
 bool WasScrapedWithin(int64_t ms) {

@@ -10,9 +10,9 @@ namespace openefs::control {
 void HealthChecks::CheckBackups() {
   const BackupHealth& backups = seen_.backups;
   if (backups.lacks_store && !seen_.needs_upgrade) {
-    Advise(
-        "There is no backup store, so no file system can be backed up.",
-        {"openefs backup set-store --help", "choose a directory or an S3 bucket off the cluster"});
+    Advise("There is no backup store, so no file system can be backed up.",
+           {"openefs backup set-store --help", "choose a directory or an S3 bucket off the cluster",
+            Remedy::Need::kBackupStore});
   }
   for (const pb::BackupStoreProbe& probe : backups.failed_probes) {
     Degrade(absl::StrCat("Control node ", probe.node(),
@@ -70,7 +70,8 @@ void HealthChecks::CheckBackupDisk() {
     return Advise(
         absl::StrCat("The backups are on the same disk as ", disk.Name(),
                      ". They can fill it, and are lost with it."),
-        {"openefs backup set-store --help", "choose a directory or an S3 bucket off the cluster"});
+        {"openefs backup set-store --help", "choose a directory or an S3 bucket off the cluster",
+         Remedy::Need::kBackupStore});
   }
 }
 

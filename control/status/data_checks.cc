@@ -66,7 +66,8 @@ void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
 Remedy HealthChecks::AddDataDisk(const std::string& zone) const {
   return AddHosts(NeedsFirstHost(map_)
                       ? "that host, with --disk for a larger disk or for two more; or delete files"
-                      : absl::StrCat("a host with a new disk in ", zone, "; or delete files"));
+                      : absl::StrCat("a host with a new disk in ", zone, "; or delete files"),
+                  Remedy::Need::kDataSpace);
 }
 
 void HealthChecks::AdviseOnFillingDisks() {
@@ -77,7 +78,8 @@ void HealthChecks::AdviseOnFillingDisks() {
     Advise(absl::StrCat("Disk ", disk.Name(), " is ", *disk.used_percent, "% full."),
            disk.node.first == Role::kDataNode
                ? AddDataDisk(FindDataNode(map_, disk.node.second)->az())
-               : Remedy{"df -h", "on " + disk.host + "; enlarge the volume or delete files"},
+               : Remedy{"df -h", "on " + disk.host + "; enlarge the volume or delete files",
+                        Remedy::Need::kMetadataSpace},
            calls::FormatNodeName(disk.node));
   }
 }
@@ -124,10 +126,11 @@ void HealthChecks::CheckWritablePools() {
   for (const Pool& pool : pools) {
     if (seen_.unused_zones.contains(pool.zone)) continue;
     if (!CheckHeadroom(map_, pool).ok()) {
-      Advise(PoolTitle(pool) +
-                 " is low on space. To keep the rest for clients, class transitions, key rotation, "
-                 "restores and replication into it are paused.",
-             AddHosts("hosts with new disks; or delete files or snapshots"));
+      Advise(
+          PoolTitle(pool) +
+              " is low on space. To keep the rest for clients, class transitions, key rotation, "
+              "restores and replication into it are paused.",
+          AddHosts("hosts with new disks; or delete files or snapshots", Remedy::Need::kDataSpace));
     }
     if (placement.TakesAnywhere(pool)) continue;
     // Only lifecycle transitions write to the other classes.
@@ -180,7 +183,7 @@ void HealthChecks::AdviseOnStorage() {
   const Capacity capacity = CapacityOf(seen_, hosts_);
   if (capacity.free_bytes < capacity.total_bytes / 100 * kLowSpacePercent) {
     Advise(absl::StrCat("Less than ", kLowSpacePercent, "% of the data disks is free."),
-           AddHosts("hosts with new disks; or delete files"));
+           AddHosts("hosts with new disks; or delete files", Remedy::Need::kDataSpace));
   }
   for (const Pool& pool : {Pool{StorageClass::kInfrequentAccess}, Pool{StorageClass::kArchive}}) {
     const absl::Status why = CodeOfPool(map_, pool).status();

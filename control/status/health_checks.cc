@@ -69,8 +69,8 @@ void HealthChecks::Advise(std::string text, Remedy remedy, std::string topic) {
   findings_.back().topic = std::move(topic);
 }
 
-Remedy HealthChecks::AddHosts(const std::string& which) {
-  return {"openefs cluster token create", "then run `openefs cluster join` on " + which};
+Remedy HealthChecks::AddHosts(const std::string& which, Remedy::Need need) {
+  return {"openefs cluster token create", "then run `openefs cluster join` on " + which, need};
 }
 
 void HealthChecks::CheckSetUp() {
@@ -195,7 +195,8 @@ void HealthChecks::CheckAdministration() {
     Advise(absl::StrCat("A rolling restart has halted: ", seen_.halted_restart, "."),
            {"openefs cluster restart", "on that host"});
   }
-  if (seen_.root_key.encrypts && !seen_.root_key.saved) {
+  // A pod cannot know whether the key was copied from its Secret.
+  if (seen_.root_key.encrypts && !seen_.root_key.saved && !seen_.release) {
     Advise("The root key has no backup, and nothing can be decrypted without it.",
            {"openefs cluster backup-keys openefs-keys.backup", "keep the file off the cluster"});
   }

@@ -64,7 +64,7 @@ class HealthChecks {
   void Add(Health health, DataSafety data, std::string text, Remedy remedy = {});
   void Degrade(std::string text, Remedy remedy = {});
   void Advise(std::string text, Remedy remedy = {}, std::string topic = "");
-  static Remedy AddHosts(const std::string& which);
+  static Remedy AddHosts(const std::string& which, Remedy::Need need = Remedy::Need::kOther);
 
   const Observation& seen_;
   const pb::ClusterMap& map_;

@@ -168,12 +168,13 @@ void HealthChecks::CheckMetadataNode(const ClusterHost& host, NodeId id) {
   }
   CheckStores(who, where, node);
   if (node.full()) {
-    Degrade(who + " has a full disk.", {"df -h", where + "; enlarge the volume or delete files"});
+    Degrade(who + " has a full disk.", {"df -h", where + "; enlarge the volume or delete files",
+                                        Remedy::Need::kMetadataSpace});
   } else if (node.low_space()) {
     Advise(who +
                " is low on space. To keep the rest for clients, restores, replication and class "
                "transitions are paused in the groups that it leads.",
-           {"df -h", where + "; enlarge the volume or delete files"});
+           {"df -h", where + "; enlarge the volume or delete files", Remedy::Need::kMetadataSpace});
   }
   if (std::abs(node.clock_off_ms()) >= kWrongClockMs) {
     Degrade(absl::StrCat(who, " has a clock that is ", std::abs(node.clock_off_ms()) / 1'000,

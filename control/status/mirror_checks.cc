@@ -55,7 +55,8 @@ void HealthChecks::CheckStores(const std::string& who, const std::string& where,
       absl::StrAppend(&remove, " ", AsShellWord(ToValidUtf8(path)));
     Degrade(who + " has replaced a store that was damaged or out of date.",
             {remove,
-             where + ", after looking for disk errors in `dmesg`; it removes only the old store"});
+             where + ", after looking for disk errors in `dmesg`; it removes only the old store",
+             Remedy::Need::kOldStoreRemoved});
   }
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -10,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "common/calls/revocation_list.h"
+#include "common/helm_release.h"
 #include "common/pool.h"
 #include "control/backup/backup_health.h"
 #include "control/keys/root_key_state.h"
@@ -33,6 +35,7 @@ struct Observation {
     bool has_stopped_metadata = false;  // the unit was stopped, and has not failed
   };
   OwnHost own_host;
+  std::optional<HelmRelease> release;  // if the observer runs in one of its pods
 
   std::map<NodeId, NodeLocation> metadata_locations;
   std::map<NodeId, pb::MetadataNodeStatus> metadata_nodes;  // those that answered

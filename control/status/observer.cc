@@ -191,6 +191,7 @@ Observation ClusterObserver::Observe(bool await_leader) {
   }
   if (!error.ok()) seen = Observation();
   seen.error = error;
+  seen.release = FindHelmRelease();
   seen.metadata_locations = LocateMetadataNodes(metadata_);
   seen.metadata_nodes = metadata_.nodes();
   seen.leaders = metadata_.LeadersViews();

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/status/health_checks.h"
+#include "control/status/pod_advice.h"
 
 namespace openefs::control {
 namespace {
@@ -44,6 +45,12 @@ const char* DataSafetyName(DataSafety safety) {
 ClusterVerdict JudgeCluster(const Observation& seen) {
   ClusterVerdict verdict;
   verdict.findings = HealthChecks(seen).Run();
+  if (seen.release) {
+    for (HealthFinding& each : verdict.findings)
+      each.remedy = RemedyInPod(*seen.release, each.remedy);
+    for (HealthFinding& each : ReleaseFindings(*seen.release))
+      verdict.findings.push_back(std::move(each));
+  }
   // While the cluster serves, lost files matter more than anything else.
   std::ranges::stable_sort(verdict.findings, std::greater(), [](const HealthFinding& each) {
     return std::pair(each.health,
@@ -61,6 +68,7 @@ ClusterVerdict JudgeCluster(const Observation& seen) {
   if (verdict.data == DataSafety::kSafe) verdict.data_reason = WhyDataIsSafe(seen);
   if (verdict.next.command.empty() && verdict.health != Health::kHealthy) {
     verdict.next = {"openefs cluster status", "again in a minute; this should pass by itself"};
+    if (seen.release) verdict.next = RemedyInPod(*seen.release, verdict.next);
   }
   return verdict;
 }

@@ -16,8 +16,12 @@ const char* HealthName(Health health);
 const char* DataSafetyName(DataSafety safety);
 
 struct Remedy {
+  // What it provides, if the Helm chart has another way to that.
+  enum class Need { kOther, kDataSpace, kMetadataSpace, kBackupStore, kOldStoreRemoved };
+
   std::string command;  // empty: another finding names the cause, or nothing has to be done
   std::string hint;     // where or when to run it
+  Need need = Need::kOther;
 };
 
 struct HealthFinding {

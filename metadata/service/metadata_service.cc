@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
 #include "common/disk_reserve.h"
+#include "common/helm_release.h"
 #include "common/log.h"
 #include "common/paths.h"
 #include "common/periodic_worker.h"
@@ -221,8 +222,10 @@ class Service final : public MetadataService {
         absl::IsDataLoss(failure) || (absl::IsFailedPrecondition(failure) && has_usable_mirror());
     if (!is_damage) return failure;
     return {failure.code(),
-            absl::StrCat(failure.message(), ". Unless other hosts have this metadata, run `",
-                         "systemctl stop openefs-metadata && openefs cluster recover`")};
+            absl::StrCat(failure.message(), ". Unless other hosts have this metadata, run ",
+                         FindHelmRelease()
+                             ? absl::StrCat("`openefs cluster recover` as in ", kPodRunbook)
+                             : "`systemctl stop openefs-metadata && openefs cluster recover`")};
   }
 
   void StartMirror() {

@@ -41,11 +41,11 @@ rgw max listing results = 2
 
 
 class Server:
-    def __init__(self, case):
-        self.case, self.directory, self.port = case, case.scratch, dev.free_port()
-        self.endpoint, self.certificate = f"https://127.0.0.1:{self.port}", str(self.directory / "certificate")
+    def __init__(self, case, address="127.0.0.1"):
+        self.case, self.directory, self.address, self.port = case, case.scratch, address, dev.free_port()
+        self.endpoint, self.certificate = f"https://{address}:{self.port}", str(self.directory / "certificate")
         self.tool("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=s3 -keyout tls-key -out certificate "
-                  "-addext subjectAltName=IP:127.0.0.1,DNS:backups.s3.localhost")
+                  f"-addext subjectAltName=IP:{address},DNS:backups.s3.localhost")
         self.prepare()
         self.start()
 
@@ -63,7 +63,7 @@ class Server:
         def listens():
             self.case.assertIsNone(self.gateway.poll(), (self.directory / "output").read_text()[-2000:])
             with socket.socket() as probe:
-                return probe.connect_ex(("127.0.0.1", self.port)) == 0
+                return probe.connect_ex((self.address, self.port)) == 0
         self.gateway = self.daemon(*self.gateway_command)
         dev.wait(listens)
 
@@ -100,6 +100,6 @@ class SeaweedFs(Server):
                     "-filer", "-filer.localSocket=filer.sock", "-volume.max=100", "-volume.minFreeSpace=0",
                     *(f"-{name}={port}" for name, port in ports.items()))
         self.gateway_command = [
-            *weed, "s3", "-ip.bind=127.0.0.1", f"-port={self.port}", f"-port.grpc={dev.free_port()}", "-port.iceberg=0",
+            *weed, "s3", f"-ip.bind={self.address}", f"-port={self.port}", f"-port.grpc={dev.free_port()}", "-port.iceberg=0",
             f"-filer=127.0.0.1:{ports['filer.port']}.{ports['filer.port.grpc']}", "-localSocket=s3.sock", "-config=identities",
             "-cert.file=certificate", "-key.file=tls-key", "-domainName=s3.localhost"]

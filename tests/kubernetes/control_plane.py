@@ -21,7 +21,7 @@ TLS = ssl.create_default_context(cafile=KUBE / "certificate")
 ADMIN = (KUBE / "tokens").read_text().split(",")[0]
 BEGAN = time.monotonic()
 # An emulated node on a busy machine is slow.
-PATIENCE_S = 1200
+PATIENCE_S = int(os.environ.get("KUBE_PATIENCE_S", 1200))
 
 
 class Refused(Exception):

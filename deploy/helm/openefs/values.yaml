@@ -7,6 +7,15 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
+# Keep the data on block volumes, which outlive their nodes. A managed cluster needs this.
+volumes:
+  storageClass: ""  # cannot be changed later
+  pods: 1           # 1 or 3; can grow
+  data: ""          # of each pod, such as 200Gi; can grow
+  state: 20Gi       # of each pod, for metadata and new small files; can grow
+
+# Without volumes.storageClass, the data is in directories of the nodes. Confirm that they are never replaced.
+nodesArePermanent: false
 # The nodes that store data: none for a single pod on any node, or one, or three to nine in three zones. Add new ones at
 # the end. `zone` defaults to the node's label topology.kubernetes.io/zone, or else to its name.
 #   - {name: worker1, zone: rack-a}
@@ -25,6 +34,17 @@ stopMetadataOf: ""
 rootKey:
   secretName: ""  # with the key `root-key`; default: NAME-root-key
   generate: true  # if that Secret is missing at the first installation
+
+backups:
+  store: ""       # for new backups: s3://BUCKET[/PREFIX], or a shared directory of extraVolumeMounts
+  attach: ""      # a lost cluster's store to restore from, on the same server and with the same recovery key
+  endpoint: ""    # https://HOST[:PORT]; default: Amazon S3
+  region: ""      # default: us-east-1
+  addressing: ""  # path or virtual; default: virtual only at Amazon
+  ca: ""          # --set-file backups.ca=ca.pem; default: the public authorities
+  credentials: secret        # or `role`: that of the service account or the node
+  secretName: ""             # with the key `credentials`; default: NAME-bucket-key
+  recoveryKeySecretName: ""  # with the key `recovery-key`; default: NAME-recovery-key
 
 region: us-east-1  # as clients of the API name it
 
@@ -51,6 +71,9 @@ resources:
   agent: {requests: {cpu: 50m, memory: 32Mi}}
 priorityClassName: system-cluster-critical
 tolerations: []
+nodeSelector: {}  # for the storage pods and the jobs
+serviceAccount:
+  annotations: {}  # of the storage pods, such as eks.amazonaws.com/role-arn
 podAnnotations: {}
 podLabels: {}
 # For the control node, the front-end and the agent: a backup directory, or the credentials of a KMS.

@@ -28,17 +28,55 @@ namespace: {{ (first .).Release.Namespace | quote }}
 labels: {{- include "openefs.labels" (list (first .) (last .)) | nindent 2 }}
 {{- end }}
 
+{{/*
+Empty: the data is in the nodes' directories. An upgrade with --reuse-values lacks the values that release 0.2.0 did not
+have, so templates must not rely on their defaults in values.yaml.
+*/}}
+{{- define "openefs.hasVolumes" -}}
+{{ if (.Values.volumes).storageClass }}true{{ end }}
+{{- end }}
+
+{{- define "openefs.volumeClass" -}}
+{{ include "openefs.name" . }}-volumes.{{ .Release.Namespace }}
+{{- end }}
+
 {{- define "openefs.pods" -}}
-{{ max 1 (len .Values.nodes) }}
+{{ max 1 (len .Values.nodes) ((.Values.volumes).pods | default 1) }}
+{{- end }}
+
+{{- define "openefs.nodeSelector" -}}
+{{ merge (dict "kubernetes.io/os" "linux") (.Values.nodeSelector | default dict) | toJson }}
 {{- end }}
 
 {{/* A disk's name follows from its path, so that others can be added and removed. */}}
 {{- define "openefs.disks" -}}
 {{- $disks := list }}
 {{- range .Values.disks | default (list (print .Values.hostPath "/disk")) }}
-{{- $disks = append $disks (dict "path" . "name" (sha256sum . | trunc 8)) }}
+{{- $name := sha256sum . | trunc 8 }}
+{{- $disks = append $disks (dict "path" . "name" $name "volume" (print "disk-" $name)) }}
 {{- end }}
+{{- if include "openefs.hasVolumes" . }}{{ $disks = list (dict "name" "data" "volume" "data") }}{{ end }}
 {{- toJson $disks }}
+{{- end }}
+
+{{/* The nodes' directories for data and indexes. */}}
+{{- define "openefs.diskVolumes" -}}
+{{- range append (include "openefs.disks" . | fromJsonArray) (dict "volume" "index" "path" .Values.indexDisk) }}
+{{- if .path }}
+- name: {{ .volume }}
+  hostPath:
+    path: {{ quote .path }}
+    type: {{ hasPrefix (print $.Values.hostPath "/") .path | ternary "DirectoryOrCreate" "Directory" }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "openefs.recoveryKeySecret" -}}
+{{ (.Values.backups).recoveryKeySecretName | default (print (include "openefs.name" .) "-recovery-key") }}
+{{- end }}
+
+{{- define "openefs.bucketKeySecret" -}}
+{{ (.Values.backups).secretName | default (print (include "openefs.name" .) "-bucket-key") }}
 {{- end }}
 
 {{- define "openefs.rootKeySecret" -}}
@@ -85,6 +123,8 @@ securityContext:
   runAsUser: 2049
   runAsGroup: 2049
   fsGroup: 2049
+  {{- /* Otherwise kubelet visits every file of a block volume at each start, and opens keys to the group. */}}
+  fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 {{- end }}
 
@@ -137,7 +177,10 @@ subjects: [{kind: ServiceAccount, name: {{ $account }}, namespace: {{ $.root.Rel
 {{- end }}
 {{- end }}
 
-{{/* A hook's job, whose rights end with it. Takes the dict of openefs.account, with hook and args. */}}
+{{/*
+A hook's job, whose rights end with it. Takes the dict of openefs.account, with hook and args, and optionally command,
+affinity, and volumes that are mounted at /NAME.
+*/}}
 {{- define "openefs.hook" -}}
 {{- $annotations := dict "helm.sh/hook" .hook "helm.sh/hook-weight" "-1" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 {{- include "openefs.account" (set . "annotations" $annotations) }}
@@ -160,15 +203,26 @@ spec:
       serviceAccountName: {{ include "openefs.name" .root }}-{{ .component }}
       priorityClassName: {{ quote .root.Values.priorityClassName }}
       restartPolicy: Never
-      nodeSelector: {kubernetes.io/os: linux}
+      nodeSelector: {{ include "openefs.nodeSelector" .root }}
+      {{- with .affinity }}
+      affinity: {{- nindent 8 . }}
+      {{- end }}
       containers:
         - name: {{ .component }}
           {{- include "openefs.image" .root | nindent 10 }}
           {{- include "openefs.unprivileged" . | nindent 10 }}
-          command: [openefs, kubernetes, {{ .component }}]
+          command: [openefs, kubernetes, {{ .command | default .component }}]
           args: {{- toYaml .args | nindent 12 }}
           env: [{name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]
           resources: {{ toJson .root.Values.resources.agent }}
-          volumeMounts: {{- include "openefs.tokenMount" . | nindent 12 }}
-      volumes: {{- include "openefs.tokenVolume" . | nindent 8 }}
+          volumeMounts:
+            {{- include "openefs.tokenMount" . | nindent 12 }}
+            {{- range .volumes }}
+            - {name: {{ .name }}, mountPath: /{{ .name }}, readOnly: {{ hasKey . "hostPath" }}}
+            {{- end }}
+      volumes:
+        {{- include "openefs.tokenVolume" . | nindent 8 }}
+        {{- range .volumes }}
+        - {{ toJson . }}
+        {{- end }}
 {{- end }}

@@ -4,6 +4,40 @@
 {{- fail (print "the release's objects would be called " $name ", which must begin with a letter, have no dot, and have at most 40 characters") }}
 {{- end }}
 
+{{- with .Values.volumes }}
+{{- if .storageClass }}
+{{- if or $.Values.nodes $.Values.disks $.Values.indexDisk $.Values.external.api }}
+{{- fail "volumes.storageClass: the data is then on block volumes, so remove nodes, disks, indexDisk and external" }}
+{{- end }}
+{{- if not (and .state .data) }}
+{{- fail "volumes.data: give the size of each pod's data volume, such as 200Gi, and keep volumes.state" }}
+{{- end }}
+{{- if and $.Values.csi.enabled (kindIs "map" (get $.Values.storageClasses .storageClass)) }}
+{{- fail (print "volumes.storageClass: " .storageClass " is served by openefs. Choose a class of block volumes") }}
+{{- end }}
+{{- else if or .data (gt (int .pods) 1) }}
+{{- fail "volumes.storageClass is missing. For an upgrade, pass all of the release's values, or --reuse-values" }}
+{{- end }}
+{{- end }}
+
+{{- with .Values.backups }}
+{{- if and .attach (eq (trimSuffix "/" .attach) (.store | default "" | trimSuffix "/")) }}
+{{- fail "backups.store: an attached store is read-only, so new backups need another location" }}
+{{- end }}
+{{- if and .ca (not (contains "-----BEGIN CERTIFICATE-----" .ca)) }}
+{{- fail "backups.ca: must hold PEM certificates. Pass it with --set-file" }}
+{{- end }}
+{{- if and (or .store .attach) $.Values.external.api }}
+{{- fail "backups: an external cluster has its own store, from `openefs backup set-store`" }}
+{{- end }}
+{{- end }}
+
+{{- with .Values.stopMetadataOf }}
+{{- if not (regexMatch (printf "^%s-[0-%d]$" $name (sub (include "openefs.pods" $) 1)) .) }}
+{{- fail (print "stopMetadataOf: this release has no pod " .) }}
+{{- end }}
+{{- end }}
+
 {{- if eq (len .Values.nodes) 2 }}
 {{- fail "nodes: two nodes have no majority without each other. List one, or three and more" }}
 {{- end }}

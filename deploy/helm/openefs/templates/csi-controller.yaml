@@ -36,7 +36,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {{- include "openefs.metadata" (list . "-csi-controller" "csi-controller") | nindent 2 }}
 spec:
-  replicas: {{ $csi.controller.replicas | default (or (gt (len .Values.nodes) 1) (not (empty .Values.external.api)) | ternary 2 1) }}
+  replicas: {{ $csi.controller.replicas | default (or (ne (include "openefs.pods" .) "1") (not (empty .Values.external.api)) | ternary 2 1) }}
   selector:
     matchLabels: {{- include "openefs.selector" (list . "csi-controller") | nindent 6 }}
   template:

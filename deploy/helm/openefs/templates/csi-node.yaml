@@ -40,8 +40,8 @@ spec:
             {{- else }}
             {{- /* A pod cannot read its node's zone. With nodes as zones, it prefers the front-end on its own node. */}}
             - --zone=$(NODE)
-            {{- range $nth, $storage := .Values.nodes | default (list dict) }}
-            - --front-end={{ with $storage.name }}{{ . }}={{ end }}{{ include "openefs.name" $ }}-{{ $nth }}.{{ $.Release.Namespace }}.svc:2050
+            {{- range $nth := until (include "openefs.pods" $ | int) }}
+            - --front-end={{ with $.Values.nodes }}{{ (index . $nth).name }}={{ end }}{{ include "openefs.name" $ }}-{{ $nth }}.{{ $.Release.Namespace }}.svc:2050
             {{- end }}
             {{- end }}
           env: [{name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]

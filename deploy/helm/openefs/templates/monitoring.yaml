@@ -21,6 +21,9 @@ spec:
         - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name, __meta_kubernetes_pod_container_name], separator: /}
         - {action: replace, targetLabel: az, sourceLabels: [__meta_kubernetes_pod_node_name]}
         - {action: replace, targetLabel: az, sourceLabels: [__meta_kubernetes_node_label_topology_kubernetes_io_zone], regex: (.+)}
+        {{- if include "openefs.hasVolumes" $ }}
+        - {action: replace, targetLabel: az, sourceLabels: [__meta_kubernetes_pod_name]}
+        {{- end }}
         {{- range $.Values.nodes }}
         {{- if .zone }}
         - {action: replace, targetLabel: az, sourceLabels: [__meta_kubernetes_pod_node_name], regex: {{ regexQuoteMeta .name | quote }}, replacement: {{ quote .zone }}}

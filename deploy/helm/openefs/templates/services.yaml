@@ -8,6 +8,7 @@ metadata:
   annotations: {{ toJson .Values.api.service.annotations }}
 spec:
   type: {{ .Values.api.service.type }}
+  ipFamilies: [IPv4]
   selector: {{- include "openefs.selector" (list . "storage") | nindent 4 }}
   ports: [{name: api, port: 2999}]
 {{- range until (include "openefs.pods" . | int) }}

@@ -17,6 +17,19 @@ kind: ConfigMap
 metadata: {{- include "openefs.metadata" (list . "-settings" "storage") | nindent 2 }}
 data:
   {{- include "openefs.roleSettings" . | trim | nindent 2 }}
+  release: {{ quote .Release.Name }}
+  namespace: {{ quote .Release.Namespace }}
+  {{- if include "openefs.hasVolumes" . }}
+  state-size: {{ quote .Values.volumes.state }}
+  data-size: {{ quote .Values.volumes.data }}
+  {{- else }}
+  nodes-are-permanent: {{ .Values.nodesArePermanent | default false | quote }}
+  index-disk: {{ quote .Values.indexDisk }}
+  {{- end }}
+  backups.json: {{ toJson .Values.backups | quote }}
+  {{- with (.Values.backups).ca }}
+  backups-ca.pem: {{ quote . }}
+  {{- end }}
   {{- with .Values.stopMetadataOf }}
   {{ . }}.stop-metadata: ""
   {{- end }}

@@ -8,6 +8,28 @@ livenessProbe: {httpGet: {path: /healthz, port: {{ last . }}}, periodSeconds: 20
 readinessProbe: {httpGet: {path: /readyz, port: {{ last . }}}, periodSeconds: 5, timeoutSeconds: 5}
 {{- end }}
 
+{{- /*
+Takes (list $ DIRECTORY), a part of the state for a container that must not see the rest. A kubelet that runs in a
+container cannot resolve a subPath of the node's directory, so that part is a volume of its own.
+*/}}
+{{- define "openefs.statePart" -}}
+{{- if include "openefs.hasVolumes" (first .) -}}
+- {name: state, subPath: {{ last . }}, mountPath: /var/lib/openefs/{{ last . }}}
+{{- else -}}
+- {name: state-{{ base (last .) }}, mountPath: /var/lib/openefs/{{ last . }}}
+{{- end }}
+{{- end }}
+
+{{- define "openefs.storageRules" }}
+{{- $name := include "openefs.name" . }}
+- {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-cluster], verbs: [get, update]}
+{{- if include "openefs.hasVolumes" . }}
+{{- range until (include "openefs.pods" . | int) }}
+- {apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: [state-{{ $name }}-{{ . }}, data-{{ $name }}-{{ . }}], verbs: [get, patch]}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "openefs.extraMounts" }}
 {{- range .Values.extraVolumeMounts }}
 - {{ toJson . }}
@@ -18,8 +40,9 @@ readinessProbe: {httpGet: {path: /readyz, port: {{ last . }}}, periodSeconds: 5,
 {{- $name := include "openefs.name" . }}
 {{- $disks := include "openefs.disks" . | fromJsonArray }}
 {{- $keys := ternary (list "controller" "node") list .Values.csi.enabled }}
-{{- $rules := printf `- {apiGroups: [""], resources: [configmaps], resourceNames: [%s-cluster], verbs: [get, update]}` $name }}
-{{- include "openefs.account" (dict "root" . "component" "storage" "rules" $rules) }}
+{{- $hasVolumes := include "openefs.hasVolumes" . }}
+{{- $clusterRules := and $hasVolumes `- {apiGroups: [""], resources: [nodes], verbs: [get]}` }}
+{{- include "openefs.account" (dict "root" . "component" "storage" "rules" (include "openefs.storageRules" .) "clusterRules" $clusterRules "annotations" (.Values.serviceAccount).annotations) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -32,6 +55,17 @@ spec:
   updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
   selector:
     matchLabels: {{- include "openefs.selector" (list . "storage") | nindent 6 }}
+  {{- if $hasVolumes }}
+  # A template cannot change. The set-up job creates the claims with their sizes, and a pod enlarges one that is made here.
+  volumeClaimTemplates:
+    {{- range list "state" "data" }}
+    - metadata: {name: {{ . }}, labels: {velero.io/exclude-from-backup: "true"}}
+      spec:
+        storageClassName: {{ include "openefs.volumeClass" $ }}
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: 1Gi}}
+    {{- end }}
+  {{- else }}
   # The set-up job creates their volumes, which tie each pod to its node.
   volumeClaimTemplates:
     - metadata: {name: state}
@@ -41,6 +75,7 @@ spec:
         selector:
           matchLabels: {app.kubernetes.io/name: openefs}
         resources: {requests: {storage: 1Gi}}
+  {{- end }}
   template:
     metadata:
       labels: {{- merge (include "openefs.selector" (list . "storage") | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
@@ -55,6 +90,15 @@ spec:
       serviceAccountName: {{ $name }}-storage
       priorityClassName: {{ quote .Values.priorityClassName }}
       terminationGracePeriodSeconds: 60
+      nodeSelector: {{ include "openefs.nodeSelector" . }}
+      {{- if $hasVolumes }}
+      {{- $own := dict "matchLabels" (include "openefs.selector" (list . "storage") | fromYaml) | toJson }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: kubernetes.io/hostname, labelSelector: {{ $own }}}]
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - {weight: 100, podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {{ $own }}}}
+      {{- end }}
       initContainers:
         - name: prepare
           {{- include "openefs.image" . | nindent 10 }}
@@ -64,7 +108,12 @@ spec:
             {{- range $disks }}
             - --disk={{ .name }}
             {{- end }}
-          env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
+            {{- if $hasVolumes }}
+            - --node=$(NODE)
+            {{- end }}
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
           # It gives the host's directories to the user openefs, and then becomes that user.
           securityContext:
             runAsUser: 0
@@ -80,7 +129,7 @@ spec:
             - {name: root-key, mountPath: /run/openefs/keys, readOnly: true}
             {{- include "openefs.tokenMount" . | nindent 12 }}
             {{- range $disks }}
-            - {name: disk-{{ .name }}, mountPath: /disks/{{ .name }}}
+            - {name: {{ .volume }}, mountPath: /disks/{{ .name }}}
             {{- end }}
             {{- if .Values.indexDisk }}
             - {name: index, mountPath: /index}
@@ -94,23 +143,25 @@ spec:
             - {name: state, mountPath: /var/lib/openefs}
             - {name: config, mountPath: /etc/openefs, readOnly: true}
             - {name: root-key, mountPath: /run/openefs/keys, readOnly: true}
-            - {name: disk-{{ (first $disks).name }}, mountPath: /disks/{{ (first $disks).name }}}  # for the mirror
+            - {name: {{ (first $disks).volume }}, mountPath: /disks/{{ (first $disks).name }}}  # for the mirror
+            - {name: settings, mountPath: /run/openefs/settings, readOnly: true}
         {{- range $nth, $disk := $disks }}
         {{- $port := add 9102 (mul 10 $nth) }}
+        # A dead disk must not keep the pod unready once others have its data, so the agent judges the disks.
         - name: disk{{ add1 $nth }}
-          {{- include "openefs.container" (list $ "datanode" $port) | nindent 10 }}
-          command: [openefs, datanode, --config=/etc/openefs/datanode-{{ .name }}.yaml, --wait]
+          {{- include "openefs.image" $ | nindent 10 }}
+          {{- include "openefs.unprivileged" $ | nindent 10 }}
+          resources: {{ toJson $.Values.resources.datanode }}
+          command: [openefs, datanode, --config=/etc/openefs/datanode-{{ .name }}.yaml, --wait, --retry]
           ports: [{name: disk{{ add1 $nth }}, containerPort: {{ $port }}}]
           volumeMounts:
-            - {name: disk-{{ .name }}, mountPath: /disks/{{ .name }}}
+            - {name: {{ .volume }}, mountPath: /disks/{{ .name }}}
             {{- if $.Values.indexDisk }}
             - {name: index, mountPath: /index}
             {{- end }}
             - {name: config, mountPath: /etc/openefs, readOnly: true}
-            - {name: state, subPath: members, mountPath: /var/lib/openefs/members}
-            - name: state
-              subPath: config/certificates/datanode-{{ .name }}
-              mountPath: /var/lib/openefs/config/certificates/datanode-{{ .name }}
+            {{- include "openefs.statePart" (list $ "members") | nindent 12 }}
+            {{- include "openefs.statePart" (list $ (print "config/certificates/datanode-" .name)) | nindent 12 }}
         {{- end }}
         - name: control
           {{- include "openefs.container" (list . "control" 9104) | nindent 10 }}
@@ -121,6 +172,8 @@ spec:
             - {name: state, mountPath: /var/lib/openefs}
             - {name: config, mountPath: /etc/openefs, readOnly: true}
             - {name: root-key, mountPath: /run/openefs/keys, readOnly: true}
+            - {name: settings, mountPath: /run/openefs/settings, readOnly: true}
+            - {name: openefs-cluster, mountPath: /run/openefs/cluster, readOnly: true}
             - {name: tmp, mountPath: /tmp}
             {{- include "openefs.extraMounts" . | indent 12 }}
         - name: frontend
@@ -130,8 +183,8 @@ spec:
           ports: [{name: frontend, containerPort: 9103}]
           volumeMounts:
             - {name: config, mountPath: /etc/openefs, readOnly: true}
-            - {name: state, subPath: members, mountPath: /var/lib/openefs/members}
-            - {name: state, subPath: config/certificates/frontend, mountPath: /var/lib/openefs/config/certificates/frontend}
+            {{- include "openefs.statePart" (list $ "members") | nindent 12 }}
+            {{- include "openefs.statePart" (list $ "config/certificates/frontend") | nindent 12 }}
             {{- include "openefs.extraMounts" . | indent 12 }}
         - name: agent
           {{- include "openefs.container" (list . "agent" 9100) | nindent 10 }}
@@ -157,7 +210,11 @@ spec:
             - {name: config, mountPath: /etc/openefs}
             - {name: settings, mountPath: /run/openefs/settings, readOnly: true}
             - {name: root-key, mountPath: /run/openefs/keys, readOnly: true}
-            - {name: disk-{{ (first $disks).name }}, mountPath: /disks/{{ (first $disks).name }}}  # for `cluster recover`
+            - {name: {{ (first $disks).volume }}, mountPath: /disks/{{ (first $disks).name }}}  # for `cluster recover`
+            - {name: openefs-cluster, mountPath: /run/openefs/cluster, readOnly: true}
+            - {name: openefs-recovery-key, mountPath: /run/openefs/recovery-key, readOnly: true}
+            - {name: openefs-bucket-key, mountPath: /run/openefs/bucket-key, readOnly: true}
+            {{- include "openefs.tokenMount" . | nindent 12 }}
             - {name: tmp, mountPath: /tmp}
             {{- range $keys }}
             - {name: csi-{{ . }}, mountPath: /run/openefs/csi-{{ . }}, readOnly: true}
@@ -168,26 +225,26 @@ spec:
         - {name: tmp, emptyDir: {}}
         - {name: settings, configMap: {name: {{ $name }}-settings}}
         - {name: root-key, secret: {secretName: {{ include "openefs.rootKeySecret" . | quote }}, defaultMode: 288}}  # 0440
+        - {name: openefs-cluster, configMap: {name: {{ $name }}-cluster, optional: true}}
+        - {name: openefs-recovery-key, secret: {secretName: {{ include "openefs.recoveryKeySecret" . | quote }}, defaultMode: 288, optional: true}}
+        - {name: openefs-bucket-key, secret: {secretName: {{ include "openefs.bucketKeySecret" . | quote }}, defaultMode: 288, optional: true}}
         {{- include "openefs.tokenVolume" . | nindent 8 }}
         {{- range $keys }}
         - {name: csi-{{ . }}, secret: {secretName: {{ include "openefs.csiSecret" (list $ .) | quote }}, defaultMode: 288}}
         {{- end }}
-        {{- range $disks }}
-        - name: disk-{{ .name }}
-          hostPath:
-            path: {{ quote .path }}
-            type: {{ hasPrefix (print $.Values.hostPath "/") .path | ternary "DirectoryOrCreate" "Directory" }}
+        {{- if not $hasVolumes }}
+        {{- include "openefs.diskVolumes" . | trim | nindent 8 }}
+        {{- $parts := list "members" "config/certificates/frontend" }}
+        {{- range $disks }}{{ $parts = append $parts (print "config/certificates/datanode-" .name) }}{{ end }}
+        # Without a type, kubelet does not look for them before `prepare` has made them.
+        {{- range $parts }}
+        - {name: state-{{ base . }}, hostPath: {path: {{ print $.Values.hostPath "/state/" . | quote }}}}
         {{- end }}
-        {{- with .Values.indexDisk }}
-        - name: index
-          hostPath:
-            path: {{ quote . }}
-            type: {{ hasPrefix (print $.Values.hostPath "/") . | ternary "DirectoryOrCreate" "Directory" }}
         {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
         {{- end }}
-{{- if gt (len .Values.nodes) 1 }}
+{{- if ne (include "openefs.pods" .) "1" }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -1,0 +1,13 @@
+// `openefs backup set-store` and `attach`, which the Helm chart's agent runs too.
+#pragma once
+
+#include "absl/status/status.h"
+#include "cli/backup/store_options.h"
+#include "cli/connection/cluster_connection.h"
+
+namespace openefs::cli {
+
+absl::Status RunBackupSetStore(const ClusterLocation& location, const BackupStoreOptions& store);
+absl::Status RunBackupAttach(const ClusterLocation& location, const BackupStoreOptions& store);
+
+}  // namespace openefs::cli

@@ -1,0 +1,84 @@
+#include "cli/kubernetes/release_secrets.h"
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "cli/output/safe_printf.h"
+#include "common/assign_or_return.h"
+#include "common/crypto/root_key.h"
+#include "common/random.h"
+#include "common/return_if_error.h"
+#include "control/keys/access_key_admin.h"
+
+namespace openefs::cli {
+namespace {
+
+std::string RandomKeyText() {
+  return absl::BytesToHexString(SystemRandom::Get()->Bytes(SealingKey::kBytes)) + "\n";
+}
+
+// Returns the Secret's text under `key`. A missing Secret is created with `fresh`. If that is
+// empty, the error says that the Secret needs `content`.
+absl::StatusOr<std::string> ProvideSecret(KubernetesClient& api, const std::string& name,
+                                          const std::string& key, const std::string& fresh,
+                                          const std::string& content = "") {
+  const std::string path = api.Namespaced("secrets/" + name);
+  absl::StatusOr<boost::json::value> secret = api.Get(path);
+  if (absl::IsNotFound(secret.status()) && !fresh.empty()) {
+    boost::json::object made;
+    made["metadata"].emplace_object()["name"] = name;
+    made["stringData"].emplace_object()[key] = fresh;
+    const absl::Status created = api.Create(api.Namespaced("secrets"), made);
+    if (!created.ok() && !absl::IsAborted(created)) return created;
+    SafePrintf("created the Secret %s\n", name);
+    secret = api.Get(path);
+  }
+  if (absl::IsNotFound(secret.status())) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("there is no Secret ", name, " with ", content, ": kubectl -n ",
+                     api.own_namespace(), " create secret generic ", name, " --from-file ", key));
+  }
+  if (!secret.ok()) return secret.status();
+  std::string text;
+  if (absl::Base64Unescape(TextAt(*secret, "/data/" + key), &text) && !text.empty()) return text;
+  return absl::InvalidArgumentError(absl::StrCat("the Secret ", name, " has no key ", key));
+}
+
+absl::Status ProvideBackupSecrets(KubernetesClient& api, const SecretOptions& options) {
+  if (!options.bucket_key.empty()) {
+    OPENEFS_RETURN_IF_ERROR(
+        ProvideSecret(api, options.bucket_key, "credentials", "", "the bucket's keys").status());
+  }
+  if (options.recovery_key.empty()) return absl::OkStatus();
+  return ProvideSecret(api, options.recovery_key, "recovery-key",
+                       options.generates_recovery_key ? RandomKeyText() : "",
+                       "the recovery key, and a new key would not open the backups")
+      .status();
+}
+
+}  // namespace
+
+absl::StatusOr<SealingKey> ProvideSecrets(KubernetesClient& api, const SecretOptions& options,
+                                          bool has_data) {
+  OPENEFS_ASSIGN_OR_RETURN(
+      const std::string text,
+      ProvideSecret(api, options.root_key, "root-key",
+                    options.generates_root_key && !has_data ? RandomKeyText() : "",
+                    has_data ? "the root key, and a new key would not open the disks of the "
+                               "earlier installation"
+                             : "the root key"));
+  absl::StatusOr<SealingKey> root_key = ParseRootKey(text);
+  if (!root_key.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat("root-key in the Secret ", options.root_key,
+                                                   ": ", root_key.status().message()));
+  }
+  OPENEFS_RETURN_IF_ERROR(ProvideBackupSecrets(api, options));
+  for (const std::string& secret : options.access_keys) {
+    const std::string fresh =
+        absl::StrCat("[default]\naws_access_key_id = ", control::RandomAccessKeyId(),
+                     "\naws_secret_access_key = ", control::RandomAccessSecret(), "\n");
+    OPENEFS_RETURN_IF_ERROR(ProvideSecret(api, secret, "credentials", fresh).status());
+  }
+  return root_key;
+}
+
+}  // namespace openefs::cli

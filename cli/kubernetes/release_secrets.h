@@ -1,0 +1,28 @@
+// The Secrets of a release. They outlive it, and one that exists is never changed.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/kubernetes/api_client.h"
+#include "common/crypto/sealing_key.h"
+
+namespace openefs::cli {
+
+// Names of Secrets. Those for backups may be empty.
+struct SecretOptions {
+  std::string root_key;
+  bool generates_root_key = false;
+  std::vector<std::string> access_keys;
+  std::string recovery_key;
+  bool generates_recovery_key = false;
+  std::string bucket_key;
+};
+
+// Creates those that are missing, and returns the root key. No root key is made if the release
+// `has_data`. FAILED_PRECONDITION: the operator must create a Secret.
+absl::StatusOr<SealingKey> ProvideSecrets(KubernetesClient& api, const SecretOptions& options,
+                                          bool has_data);
+
+}  // namespace openefs::cli

@@ -1,0 +1,198 @@
+"""The chart on a cloud's block volumes, operated as the manual says. The script `chart` runs it."""
+
+import re
+import shutil
+import sys
+import time
+import unittest
+
+import boto3
+
+from control_plane import HUB, KUBE, ROOT, api, checked, run, wait_for
+from manual_case import UPGRADE, WORKERS, ManualCase, client
+from simulated_volumes import directory_of
+from terminal import Terminal, blocks_of
+
+sys.path.append(str(ROOT / "tests/backup"))
+from s3_servers import SeaweedFs  # noqa: E402
+
+
+class VolumeCase(ManualCase):
+    def claim(self, name):
+        return api("GET", f"{self.release.path}/persistentvolumeclaims/{name}")
+
+    def replace_all_nodes(self, prefix):
+        """As a managed cluster's upgrade: it waits for nothing but each drain."""
+        for old in self.nodes.names:
+            self.add_nodes(prefix + old[-1])
+            self.paste("Drains and upgrades", names={"worker2": old})
+            self.nodes.remove(old)
+        self.check("all nodes are replaced")
+
+    def lose_a_node(self, pod):
+        node = self.node_of(pod)
+        self.nodes.switch_off(node)
+        if self.pods > 1:
+            self.await_status(f"Host {pod} ")
+            self.await_writes()
+        self.add_nodes("spare" + node[-1])
+        self.paste("A node is down", names={"worker2": node})
+        wait_for(lambda: self.nodes.pod(pod).spec["nodeName"] != node, "the pod moves")
+        self.time_until_writes("its volumes were attached")
+        self.check("a node is down")
+        self.nodes.remove(node)
+
+    def time_until_writes(self, what):
+        began = time.monotonic()
+        self.await_writes()
+        checked(f"writes go on {time.monotonic() - began:.0f} s after {what}")
+
+    def lose_a_volume(self, kind, pod):
+        self.paste("A block volume is lost", names={"data-": kind + "-", "openefs-1": pod})
+
+    def fill_and_enlarge(self):
+        self.may_be_full = True
+        self.assertIn("No space left on device", client().shell("dd if=/dev/zero of=filler bs=1M oflag=direct"))
+        self.assertIn("raise volumes.data", self.await_status("has a full disk"))
+        pod = self.nodes.pod("openefs-0")
+        self.paste("A volume or disk is full", names={"1Ti": "2Gi"})
+        self.time_until_writes("the enlargement")
+        self.check("a full volume is enlarged")
+        self.assertIn("64+0 records out", client().shell("dd if=/dev/zero of=more bs=1M count=64 oflag=direct"))
+        self.assertIs(self.nodes.pod("openefs-0"), pod)
+
+
+class ThreePods(VolumeCase):
+    def test_nodes_are_replaced(self):
+        self.assertNotRegex(self.install_on_volumes(3), "WARNING|directories of|in one zone")
+        self.start_writer()
+        self.replace_all_nodes("second")
+        self.replace_all_nodes("third")
+        self.lose_a_node("openefs-1")
+
+        for name in self.nodes.names:
+            self.nodes.remove(name)
+        self.add_nodes(*WORKERS)
+        wait_for(lambda: all(self.nodes.pod(f"openefs-{nth}").spec["nodeName"] in WORKERS for nth in range(3)), "the pods move")
+        self.time_until_writes("all volumes were attached")
+        self.check("all nodes are deleted at once")
+
+    def test_volumes_are_lost(self):
+        self.install_on_volumes(3)
+        self.start_writer()
+        cluster = self.release.record()["cluster-id"]
+        for kind, pod, size in ("data", "openefs-1", "2Gi"), ("state", "openefs-0", "20Gi"):
+            self.lose_a_volume(kind, pod)
+            self.check(f"a {kind} volume is rebuilt")
+            self.assertEqual(self.claim(f"{kind}-{pod}")["status"]["capacity"]["storage"], size)
+        self.put_old_copies_back("openefs-2")
+
+        self.nodes.cut_power("openefs-0", "openefs-2")
+        for pod in "openefs-0", "openefs-2":
+            self.lose_a_volume("state", pod)
+        self.nodes.restore_power("openefs-0", "openefs-2")
+        self.await_status("There is no leader", "openefs-1")
+        self.recover("openefs-1")
+        self.check("two state volumes are lost")
+        self.reinstall_without_namespace(lambda: self.install_on_volumes(3))
+        self.assertEqual(self.release.record()["cluster-id"], cluster)
+        self.assert_refused("--reuse-values --set volumes.pods=1", "it must stay 3")
+
+    def put_old_copies_back(self, pod):
+        volumes = [directory_of(self.claim(f"{kind}-{pod}")["spec"]["volumeName"]) for kind in ("state", "data")]
+        for step in "cp -a $0 $0.old", "rm -r $0/* && mv $0.old/* $0":
+            self.nodes.cut_power(pod)
+            for volume in volumes:
+                run("sh", "-c", step, volume)
+            self.nodes.restore_power(pod)
+            self.check("a pod's volumes are copied, or put back")
+
+    def test_full_volumes(self):
+        self.nodes.remove("worker3")
+        self.add_nodes("other2")
+        self.install_on_volumes(3, "1Gi")
+        self.await_status("Several pods run in one zone")
+        self.start_writer()
+        self.fill_and_enlarge()
+
+
+class OnePod(VolumeCase):
+    def test_it_moves_and_grows(self):
+        self.install_on_volumes(1)
+        self.start_writer()
+        self.replace_all_nodes("second")
+        self.lose_a_node("openefs-0")
+        self.assert_refused("--set image.tag=0.2.0", "this release has block volumes")
+        self.assert_refused("--reuse-values --set volumes.data=1Gi", "cannot shrink to 1Gi")
+        self.assert_refused("--reuse-values --set volumes.storageClass=other", "the data is on volumes of do-block-storage")
+        self.paste("On block volumes", 1, {"1Ti": "3Gi"})
+        self.pods = 3
+        self.check("one pod grows to three")
+        self.nodes.switch_off(self.node_of("openefs-0"))
+        self.check_writer("they survive the first", "openefs-1")
+
+    def test_failures(self):
+        self.install_on_volumes(1, "1Gi")
+        self.start_writer()
+        self.fill_and_enlarge()
+        self.stop_writer()  # the mirror is behind a running writer
+        self.await_mirror()
+        self.lose_a_volume("state", "openefs-0")
+        wait_for(lambda: "docs/operators/kubernetes.md" in self.nodes.pod("openefs-0").log("metadata"), "a refusal")
+        self.recover("openefs-0")
+        self.start_writer()
+        self.damage_a_store()
+        self.reinstall_without_namespace(lambda: self.install_on_volumes(1))
+
+    def damage_a_store(self):
+        self.await_mirror()
+        self.nodes.cut_power("openefs-0")
+        (self.nodes.pod("openefs-0").volumes["state"] / "metadata/group-1/CURRENT").write_text("damaged")
+        self.nodes.restore_power("openefs-0")
+        self.await_status("has replaced a store")
+        self.check("a damaged store is replaced, and removed as status advises")
+
+    def test_the_cluster_is_lost(self):
+        self.scratch = self.terminal.home
+        bucket = SeaweedFs(self, HUB)
+        boto3.client("s3", "us-east-1", endpoint_url=bucket.endpoint, verify=bucket.certificate, aws_access_key_id="test",
+                     aws_secret_access_key="secret").create_bucket(Bucket="backups")
+        names = {"https://s3.example.com": f"{bucket.endpoint} --set-file backups.ca={bucket.certificate}", "VOLUME": "pvc-1"}
+        self.install_on_volumes(1)
+        self.start_writer()
+        self.set_backups_up(names)
+        self.blocks = self.writer()["blocks"]
+        self.paste("Backups", 1, names)
+
+        self.lose_everything()
+        lost, self.terminal = self.terminal, Terminal()
+        for name in "recovery-key", "credentials":
+            shutil.copy(lost.home / name, self.terminal.home)
+        self.add_nodes("new1")
+        self.paste("The Kubernetes cluster is lost", names=names)
+        point = wait_for(lambda: re.search(r"^(\S+) .* shop/data", self.openefs("backup list"), re.M), "the store is attached")[1]
+        restored = re.search(r"to (fs-\w+):/", self.paste("Restoring a claim from a backup", names={"$POINT": point}))[1]
+        self.terminal.type("kubectl create namespace shop")
+        self.paste("Static volumes", names={"$FS": restored})
+        self.terminal.type("kubectl -n shop wait --for=jsonpath='{.status.phase}'=Bound pvc/data")
+        self.volume = api("GET", "/api/v1/persistentvolumes/shop-data")["spec"]["csi"]["volumeHandle"]
+        self.start_writer()
+        self.openefs("backup create " + restored)
+        self.check("a claim is back from the bucket, and has new backups")
+
+    def set_backups_up(self, names):
+        self.assertIn("nobody could fetch", self.openefs("backup set-store s3://backups/prod --recovery-key /tmp/key", check=False))
+        self.assert_refused("--reuse-values --set backups.store=s3://backups/prod", "create secret generic openefs-bucket-key")
+        keys = blocks_of("Backups", "ini")[0].replace("ACCESS_KEY", "test").replace("SECRET_KEY", "secret")
+        (self.terminal.home / "credentials").write_text("\ufeff" + keys, newline="\r\n")
+        self.paste("Backups", 0, names)
+        wait_for(lambda: "s3://backups/prod" in self.openefs("backup stores"), "the store is set")
+        self.terminal.type(UPGRADE + "--reuse-values --set backups.ca=")
+        self.assertIn("certificate", self.await_status("`backups` is not in effect"))
+        self.terminal.type("helm rollback openefs -n openefs")
+        self.check("backups are set up")
+        self.assertNotIn((self.terminal.home / "recovery-key").read_text(), (KUBE / "terminal.log").read_text())
+
+
+if __name__ == "__main__":
+    unittest.main()

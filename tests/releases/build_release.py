@@ -1,0 +1,24 @@
+"""Builds a release from git history, once, in build/releases."""
+
+import os
+import pathlib
+import subprocess
+import sys
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+
+
+def build_release(release):
+    tree = SOURCE / "build" / "releases" / release
+    program = tree / "build" / "release" / "cli" / "openefs"
+    if program.exists():
+        return program
+    archive = subprocess.run(["git", "archive", release], cwd=SOURCE, stdout=subprocess.PIPE)
+    if archive.returncode:
+        sys.exit(f"this clone lacks commit {release}: run `git fetch --unshallow`, or name OLD_OPENEFS")
+    tree.mkdir(parents=True, exist_ok=True)
+    subprocess.run(["tar", "--extract"], cwd=tree, input=archive.stdout, check=True)
+    subprocess.run(["cmake", "--preset", "release"], cwd=tree, check=True)
+    subprocess.run(["cmake", "--build", "build/release", "--target", "openefs", "-j", str(len(os.sched_getaffinity(0)))],
+                   cwd=tree, check=True)
+    return program
