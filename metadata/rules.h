@@ -252,6 +252,8 @@ inline constexpr uint32_t kRulesReusedCookies = 30;
 inline constexpr uint32_t kRulesLockNotices = 30;
 // From NFSv4.1 on, LOCK accepts an earlier seqid of its open.
 inline constexpr uint32_t kRulesOldOpenLocks = 30;
+// The results of NFSv4.0 requests that may have been resent have rows of their own.
+inline constexpr uint32_t kRulesResentRows = 30;
 // A change stream's small extents may arrive as packs.
 inline constexpr uint32_t kRulesPackedTransfers = 30;
 // Control nodes send notices, and rewrap their settings when the root key is rotated.

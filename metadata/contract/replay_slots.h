@@ -22,6 +22,10 @@ inline bool IsReplayKey(const pb::SlotRef& slot) { return slot.checksum() != 0; 
 // the last byte.
 inline uint32_t ReplaySlotOf(uint32_t xid) { return xid % 255; }
 
+// A client begins a new connection with the requests that the old one left unanswered. So many
+// count as resent: one for each slot, and twice what a front-end takes from a connection at once.
+inline constexpr uint32_t kResentRequests = 255;
+
 // Whether all that the segment changes is one operation of an owner, whose own record can repeat
 // it.
 bool IsCounted(const pb::SegmentRequest& request);

@@ -14,6 +14,7 @@ namespace {
 // will answer it as one: the state machine has to see every blob, or nobody collects it.
 uint64_t Likeness(const pb::SegmentRequest& request) {
   uint64_t likeness = request.has_travel() ? Crc64(request.travel().SerializeAsString()) : 0;
+  likeness += request.slot().may_be_resent() ? 1 : 0;  // its entry keeps the results for longer
   for (const pb::Operation& operation : request.operations()) {
     likeness = Crc64(Fingerprint(request.credentials(), operation), likeness);
     const pb::BlobId& blob = operation.write_commit().blob().id();

@@ -10,7 +10,7 @@
 
 namespace openefs::metadata {
 
-inline constexpr uint32_t kRowsOfReplaySlot = 3;
+inline constexpr uint32_t kRowsOfReplaySlot = 5;
 
 // Whether results of the slot's requests are kept: as long as its session exists, or a confirmed
 // client that came from the address.

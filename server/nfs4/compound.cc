@@ -255,6 +255,7 @@ awaitable<CompoundAnswer> RunCompound(Services& services, CompoundCall call) {
     if (call.legacy_mounts != nullptr) call.legacy_mounts->Route(&*compound, &context);
     context.claimed = std::move(call.credentials);
     context.slot = ReplayKeyOf(context, *compound, {call.xid, std::move(call.peer)});
+    context.slot->set_may_be_resent(call.may_be_resent);
     co_return co_await RunMinorZero(context, *compound);
   }
   if (first.opcode == OP_SEQUENCE && first.status == NFS4_OK) {

@@ -39,6 +39,7 @@ struct CompoundCall {
   std::function<std::shared_ptr<const Export>()> exported_now = {};
   LegacyMounts* legacy_mounts = nullptr;  // null: the connection has none
   uint64_t* tunnel_client = nullptr;      // as in CompoundContext
+  bool may_be_resent = false;             // as in pb::SlotRef
 };
 
 struct CompoundAnswer {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <optional>
+#include "metadata/contract/replay_slots.h"
 #include "proto/nfs4.h"
 #include "server/nfs4/compound.h"
 #include "server/nfs4/legacy_mounts.h"
@@ -41,6 +42,9 @@ class Mount final : public rpc::ConnectionState {
   uint64_t* tunnel_client() {
     return proxied || (arrival_.secure && !upgraded) ? &tunnel_client_ : nullptr;
   }
+
+  // Whether the request is among the connection's first.
+  bool CountRequest() { return ++requests_ <= metadata::kResentRequests; }
 
   void End() override {
     ConnectionState::End();
@@ -118,6 +122,7 @@ class Mount final : public rpc::ConnectionState {
   uint64_t version_ = 0;  // of the source, before it was asked last; 0: never
   std::shared_ptr<const Export> exported_;
   uint64_t tunnel_client_ = 0;
+  uint64_t requests_ = 0;
   bool ended_ = false;
 };
 
@@ -179,6 +184,7 @@ boost::asio::awaitable<rpc::Results> NfsProgram::Run(rpc::Call call) {
                         mount->arrival()->peer,    std::move(call.client),
                         mount->traffic(),          [mount] { return mount->exported(); },
                         mount->legacy_mounts(),    mount->tunnel_client()};
+  compound.may_be_resent = mount->CountRequest();
   const int64_t began_ns = services_->clock().MonotonicNs();
   CompoundAnswer answer = co_await RunCompound(*services_, std::move(compound));
   if (answer.undecided) co_return rpc::Results{.undecided = true};

@@ -246,8 +246,9 @@ class SlotReplay {
 
   // Puts the record beside the effects, unless the session went with this very segment.
   void Save(Transaction& txn) {
-    if (!changed_ || !KeepsResults(txn, *slot_)) return;
-    StoreReads();
+    const bool moves = row_.has_value() && row_->moves();
+    if (!(changed_ || moves) || !KeepsResults(txn, *slot_)) return;
+    if (changed_) StoreReads();
     row_->Put(txn, record_);
   }
 

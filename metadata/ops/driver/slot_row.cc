@@ -15,8 +15,14 @@ namespace openefs::metadata {
 namespace {
 
 // On disk: never renumber.
-enum Row : uint32_t { kLatest = 0, kDisplaced = 1, kCounted = 2 };
-static_assert(kCounted + 1 == kRowsOfReplaySlot);
+enum Row : uint32_t {
+  kLatest = 0,
+  kDisplaced = 1,
+  kCounted = 2,
+  kResent = 3,
+  kResentDisplaced = 4
+};
+static_assert(kResentDisplaced + 1 == kRowsOfReplaySlot);
 
 std::string KeyOf(const pb::SlotRef& key, uint32_t slot, Row row) {
   return keys::Replay(key.session_id(), row * kReplaySlots + slot);
@@ -30,6 +36,12 @@ absl::InlinedVector<uint32_t, 2> SlotsOf(const pb::SlotRef& key, uint32_t rules)
   return {slot, key.slot()};
 }
 
+// Of the requests that no owner counts.
+absl::InlinedVector<Row, kRowsOfReplaySlot> UncountedRows(uint32_t rules) {
+  if (rules < kRulesResentRows) return {kLatest, kDisplaced};
+  return {kLatest, kDisplaced, kResent, kResentDisplaced};
+}
+
 bool IsOfRequest(const Transaction& txn, const std::string& key, const pb::SlotRef& slot) {
   pb::SlotRecord record;
   return txn.GetRecord(key, &record) && record.sequence_id() == slot.sequence_id() &&
@@ -41,8 +53,10 @@ bool IsOfRequest(const Transaction& txn, const std::string& key, const pb::SlotR
 std::vector<pb::SlotRecord> RecordsOfReplaySlot(const Transaction& txn, const pb::SlotRef& key,
                                                 uint32_t rules) {
   std::vector<pb::SlotRecord> records;
+  auto rows = UncountedRows(rules);
+  rows.push_back(kCounted);
   for (const uint32_t slot : SlotsOf(key, rules)) {
-    for (const Row row : {kLatest, kDisplaced, kCounted}) {
+    for (const Row row : rows) {
       if (!txn.GetRecord(KeyOf(key, slot, row), &records.emplace_back())) records.pop_back();
     }
   }
@@ -60,20 +74,28 @@ SlotRow::SlotRow(const Transaction& txn, const pb::SegmentRequest& request, uint
     key_ = KeyOf(key, slots.front(), rules < kRulesReplayRows ? kLatest : kCounted);
     return;
   }
+  const bool is_resent = key.may_be_resent() && rules >= kRulesResentRows;
   for (const uint32_t slot : slots) {
-    for (const Row row : {kLatest, kDisplaced}) {
+    for (const Row row : UncountedRows(rules)) {
       key_ = KeyOf(key, slot, row);
-      if (IsOfRequest(txn, key_, key)) return;
+      if (!IsOfRequest(txn, key_, key)) continue;
+      if (!is_resent || row >= kResent) return;
+      // The front-end that ran it may not have heard the answer either, and will ask again.
+      new_key_ = KeyOf(key, slots.front(), kResent);
+      displaced_key_ = KeyOf(key, slots.front(), kResentDisplaced);
+      return;
     }
   }
-  key_ = KeyOf(key, slots.front(), kLatest);
-  displaced_key_ = KeyOf(key, slots.front(), kDisplaced);
+  key_ = KeyOf(key, slots.front(), is_resent ? kResent : kLatest);
+  displaced_key_ = KeyOf(key, slots.front(), is_resent ? kResentDisplaced : kDisplaced);
 }
 
 void SlotRow::Put(Transaction& txn, const pb::SlotRecord& record) const {
+  const std::string& key = moves() ? new_key_ : key_;
   std::string before;
-  if (!displaced_key_.empty() && txn.Get(key_, &before)) txn.Put(displaced_key_, std::move(before));
-  txn.PutRecord(key_, record);
+  if (!displaced_key_.empty() && txn.Get(key, &before)) txn.Put(displaced_key_, std::move(before));
+  txn.PutRecord(key, record);
+  if (moves()) txn.Delete(key_);
 }
 
 }  // namespace openefs::metadata

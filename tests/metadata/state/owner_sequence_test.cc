@@ -130,6 +130,39 @@ TEST_CASE("a request is known again by its replay key, until two others have had
   }
 }
 
+TEST_CASE("a late copy of a resent request has no effect, however many requests have followed") {
+  TestGroup group;
+  OldClient client(&group, "c");
+  pb::Operation make;
+  make.mutable_create()->set_type(pb::DIRECTORY);
+  make.mutable_create()->set_name("d");
+  pb::Operation remove;
+  remove.mutable_remove()->set_name("d");
+  const auto error = [&](pb::SegmentRequest request, bool may_be_resent) {
+    request.mutable_slot()->set_may_be_resent(may_be_resent);
+    return group.Apply(request).results().rbegin()->error();
+  };
+  REQUIRE(client.Run(make).error() == pb::FS_OK);
+  const pb::SegmentRequest late = client.Request(7, {remove});
+  const bool had_run = GENERATE(false, true);
+  if (had_run) REQUIRE(error(late, false) == pb::FS_OK);
+  REQUIRE(error(late, true) == pb::FS_OK);
+
+  for (uint32_t round = 1; round <= 10; ++round) {
+    const bool reconnects = round == 5;
+    REQUIRE(error(client.Request(7 + round * kSameSlot, {make}), reconnects) ==
+            (round == 1 ? pb::FS_OK : pb::FS_EXIST));
+  }
+  CHECK(error(late, false) == pb::FS_OK);
+  CHECK(client.Run(Lookup("d")).error() == pb::FS_OK);
+  CheckSound(group);
+
+  pb::Operation expire;
+  expire.mutable_expire_client()->set_client_id(client.id);
+  REQUIRE(group.Run({expire}).error() == pb::FS_OK);
+  CHECK(Left(group) == 0);
+}
+
 TEST_CASE("a denied LOCK that comes again is known as its client's") {
   TestGroup group;
   OldClient client(&group, "c");
