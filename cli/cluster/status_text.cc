@@ -61,9 +61,10 @@ void PrintVerdict(const control::ClusterVerdict& verdict) {
   }
 }
 
-std::string RootKeyLine(const control::RootKeyState& key) {
+std::string RootKeyLine(const control::RootKeyState& key, bool is_in_pod) {
   if (!key.encrypts) return "none, so nothing is encrypted at rest";
   std::string text = key.saved ? "backed up" : "NOT BACKED UP";
+  if (is_in_pod) text = "in a Secret, so keep a copy outside Kubernetes";
   if (key.records_need_old) text += "; records still need the old key";
   if (!key.nodes_need_old.empty()) {
     text += "; the old key is still needed on metadata node " + ListCell(key.nodes_need_old);
@@ -87,7 +88,7 @@ void PrintTotals(const Observation& seen) {
              ByteSizeText(capacity.free_bytes), ByteSizeText(capacity.total_bytes),
              control::Counted(seen.data_nodes.size(), "reachable data node"));
   for (const std::string& line : control::DescribeProgress(seen)) SafePrintf("%s\n", line);
-  SafePrintf("Root key: %s\n", RootKeyLine(seen.root_key));
+  SafePrintf("Root key: %s\n", RootKeyLine(seen.root_key, seen.release.has_value()));
   SafePrintf("Notices: %s\n", seen.sends_notices ? "on" : "off; see `openefs notices set --help`");
 }
 

@@ -48,8 +48,12 @@ ClusterVerdict JudgeCluster(const Observation& seen) {
   if (seen.release) {
     for (HealthFinding& each : verdict.findings)
       each.remedy = RemedyInPod(*seen.release, each.remedy);
-    for (HealthFinding& each : ReleaseFindings(*seen.release))
-      verdict.findings.push_back(std::move(each));
+    const std::vector<HealthFinding> of_release = ReleaseFindings(*seen.release);
+    // Before the other notes, and after the failures.
+    std::ranges::stable_sort(verdict.findings, std::greater(), &HealthFinding::health);
+    verdict.findings.insert(
+        std::ranges::find(verdict.findings, Health::kHealthy, &HealthFinding::health),
+        of_release.begin(), of_release.end());
   }
   // While the cluster serves, lost files matter more than anything else.
   std::ranges::stable_sort(verdict.findings, std::greater(), [](const HealthFinding& each) {

@@ -10,6 +10,7 @@ import re
 import runpy
 import subprocess
 import sys
+import tempfile
 import unittest
 
 import yaml
@@ -23,6 +24,7 @@ EVERYTHING = {"nodes": NODES, "disks": ["/mnt/disk 1", "/mnt/disk2"], "indexDisk
               "monitoring": {"podMonitor": True, "rules": (ROOT / "deploy/observe/alerts.yml").read_text()},
               "extraEnv": [{"name": "TZ", "value": "UTC"}], "extraVolumes": [{"name": "backups", "hostPath": {"path": "/backups"}}],
               "extraVolumeMounts": [{"name": "backups", "mountPath": "/backups"}]}
+VOLUMES = {"volumes": {"storageClass": "block", "data": "200Gi", "pods": 3}, "backups": {"store": "s3://backups/prod"}}
 EXTERNAL = {"external": {"api": ["https://10.0.1.11:2999"], "frontEnds": ["az-a=10.0.1.11"], "ca": "-----BEGIN CERTIFICATE-----\n"},
             "csi": {"clusterName": "prod"}}
 
@@ -55,9 +57,10 @@ class ChartTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.default, cls.full, cls.external = Rendered({}), Rendered(EVERYTHING), Rendered(EXTERNAL)
+        cls.volumes = Rendered(VOLUMES)
 
     def test_lint(self):
-        for values in {}, EVERYTHING, EXTERNAL:
+        for values in {}, EVERYTHING, EXTERNAL, VOLUMES:
             done = helm("lint", "--strict", values=values)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
@@ -74,6 +77,37 @@ class ChartTest(unittest.TestCase):
 
     def test_growing_does_not_restart_the_first_pod(self):
         self.assertEqual(*(each.objects["StatefulSet", "openefs"]["spec"]["template"] for each in (self.default, Rendered({"nodes": NODES}))))
+
+    def test_block_volumes_grow_without_a_restart_and_use_nothing_of_the_node(self):
+        small = Rendered({"volumes": {"storageClass": "block", "data": "1Gi"}})
+        before, after = (each.objects["StatefulSet", "openefs"]["spec"] for each in (small, self.volumes))
+        self.assertEqual(before | {"replicas": 3}, after)
+        self.assertEqual(["PodDisruptionBudget" in each.kinds for each in (small, self.volumes)], [False, True])
+        self.assertEqual({name for name, pod in self.volumes.pods.items() if "hostPath" in json.dumps(pod)}, {"openefs-csi-node"})
+
+    def test_no_directory_of_the_node_is_mounted_by_a_sub_path(self):
+        self.assertNotIn("subPath", self.full.text)
+
+    def test_it_can_be_a_subchart(self):
+        with tempfile.TemporaryDirectory() as directory:
+            parent = pathlib.Path(directory)
+            (parent / "charts").mkdir()
+            (parent / "charts/openefs").symlink_to(CHART)
+            (parent / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": [
+                {"name": "openefs", "version": "*", "alias": "storage", "condition": "storage.enabled"}]}))
+            done = subprocess.run([HELM, "template", "shop", parent, "--set", "storage.enabled=true"], capture_output=True, text=True)
+        self.assertIn("name: shop-openefs-0", done.stdout, done.stderr)
+
+    def test_only_gke_gets_a_quota_for_the_priority_classes(self):
+        self.assertIn("kind: ResourceQuota", helm("template", "--kube-version=v1.33.1-gke.100", "openefs", values={}).stdout)
+        self.assertNotIn("ResourceQuota", self.default.kinds)
+
+    def test_set_up_checks_settings_before_it_calls_kubernetes(self):
+        for size, message in (1 << 30, "runs in a pod"), ("much", "config.frontend is wrong"):
+            job, = Rendered({"indexDisk": "/ssd", "config": {"frontend": {"read_cache_bytes": size}}}).pods["openefs-set-up"]["containers"]
+            with tempfile.TemporaryDirectory() as directory:
+                done = subprocess.run([OPENEFS, *job["command"][1:], *job["args"]], capture_output=True, text=True, env={"TMPDIR": directory})
+            self.assertIn(message, done.stderr)
 
     def test_a_shorter_list_of_disks_keeps_the_ports_of_running_pods(self):
         before, after = (Rendered({"disks": disks}).objects["Service", "openefs-0"]["spec"]["ports"] for disks in (["/a", "/b"], ["/b"]))
@@ -95,7 +129,7 @@ class ChartTest(unittest.TestCase):
         self.assertIn("--front-end=az-a=10.0.1.11", self.external.pods["openefs-csi-node"]["containers"][0]["args"])
 
     def test_the_program_knows_every_command_and_flag(self):
-        for name, container, _ in *self.full.containers(), *self.external.containers():
+        for name, container, _ in *self.full.containers(), *self.external.containers(), *self.volumes.containers():
             if "command" not in container:
                 continue
             words = container["command"][1:] + container.get("args", [])
@@ -121,8 +155,9 @@ class ChartTest(unittest.TestCase):
         whole_state = {name for name, container, _ in self.full.containers()
                        if any(each["name"] == "state" and "subPath" not in each for each in container["volumeMounts"])}
         self.assertEqual(whole_state, trusted)
+        self.assertEqual(self.full.mounting("openefs-recovery-key") | self.full.mounting("openefs-bucket-key"), {"openefs/agent"})
         self.assertEqual({name.split("/")[1] for name in self.full.mounting("token")},
-                         {"prepare", "set-up", "check-unused", "provisioner", "resizer", "snapshotter"})
+                         {"prepare", "agent", "set-up", "check-unused", "provisioner", "resizer", "snapshotter"})
         self.assertEqual({pod["automountServiceAccountToken"] for pod in self.full.pods.values()}, {False})
 
     def test_privileges(self):
@@ -185,6 +220,13 @@ class ChartTest(unittest.TestCase):
             ({"external": EXTERNAL["external"]}, "csi.clusterName"),
             (EXTERNAL | {"nodes": NODES}, "remove nodes and disks"),
             ({"storageClasses": {"openefs": {"reclaimPolicy": "Keep"}}}, "reclaimPolicy"),
+            (VOLUMES | {"nodes": NODES}, "remove nodes, disks"),
+            ({"volumes": {"storageClass": "block"}}, "volumes.data: give the size"),
+            ({"volumes": {"data": "1Ti"}}, "volumes.storageClass is missing"),
+            ({"volumes": VOLUMES["volumes"] | {"pods": 2}}, "/volumes/pods"),
+            ({"volumes": VOLUMES["volumes"] | {"storageClass": "openefs"}}, "is served by openefs"),
+            ({"backups": {"store": "s3://backups/prod/", "attach": "s3://backups/prod"}}, "need another location"),
+            ({"stopMetadataOf": "openefs-1"}, "has no pod openefs-1"),
             ({"monitoring": {"rules": "alerts.yml"}}, "--set-file"),
         ]:
             with self.subTest(values=values):

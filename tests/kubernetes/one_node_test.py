@@ -1,5 +1,6 @@
 """The chart without a list of nodes, on a real one: kubelet, containerd and Linux's NFS client. The script `chart` runs it."""
 
+import re
 import unittest
 
 from control_plane import Release, api, checked, find, is_ready, kubectl, wait_for
@@ -7,6 +8,8 @@ import sidecars
 
 APPS = "/api/v1/namespaces/default"
 BUSYBOX = "localhost/busybox:test"
+# The emulated processor is always busy. With the default requests, the storage pod would starve the chart's jobs.
+SHARES = {role: {"requests": {"cpu": "10m"}} for role in ("metadata", "datanode", "frontend", "control")}
 # It appends to an open file, logs each number once it is durable, and exits at the first error.
 WRITER = """
 exec 3>>/data/numbers
@@ -37,6 +40,44 @@ def acknowledged():
     return len(kubectl("logs", "writer").stdout.split())
 
 
+class BlockVolumes(unittest.TestCase):
+    """Kubelet's rules for owners and sub-paths, and growth, on the ext4 volumes that the script `node` has made."""
+
+    def setUp(self):
+        wait_for(lambda: is_ready(find("/api/v1/nodes/node")), "the node is ready")
+        api("POST", "/apis/storage.k8s.io/v1/storageclasses", {"metadata": {"name": "block"}, "provisioner": "block.example"})
+        for kind in "state", "data":
+            api("POST", "/api/v1/persistentvolumes", {"metadata": {"name": kind}, "spec": {
+                "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "storageClassName": "block",
+                "local": {"path": "/run/volumes/" + kind}, "claimRef": {"namespace": "block", "name": kind + "-openefs-0"},
+                "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/os", "operator": "Exists"}]}]}}}})
+        api("POST", f"{APPS}/pods", {"metadata": {"name": "node"}, "spec": {
+            "containers": [{"name": "main", "image": BUSYBOX, "volumeMounts": [{"name": "volumes", "mountPath": "/volumes"}]}],
+            "volumes": [{"name": "volumes", "hostPath": {"path": "/run/volumes"}}]}})
+        self.addCleanup(kubectl, "delete", "pod", "node")
+
+    def await_status(self, pattern):
+        status = "-n", "block", "exec", "openefs-0", "--", "openefs", "cluster", "status"
+        wait_for(lambda: re.search(pattern, kubectl(*status, check=False).stdout), pattern)
+
+    def test_restart_and_growth(self):
+        release = Release("block", resources=SHARES, csi={"enabled": False}, volumes={"storageClass": "block", "data": "1Gi", "state": "1Gi"})
+        self.assertIn("a new key would not open the disks", release.apply(check=False).stdout)
+        kubectl("-n", "block", "create", "secret", "generic", "openefs-root-key", "--from-literal", "root-key=" + "0123456789abcdef" * 4)
+        release.apply()
+        release.await_storage()
+        modes = "cd /volumes/state; stat -c '%a %n' config/certificates/*.pem metadata/node-key"
+        before = in_pod("node", modes)
+        kubectl("-n", "block", "delete", "pod", "openefs-0")
+        release.await_storage()
+        self.assertEqual(in_pod("node", modes), before)
+        self.await_status(r"(?s)Cluster: HEALTHY.* datanode/1 +9\d\d\.\d MiB")
+        in_pod("node", "touch /volumes/grow")
+        self.await_status(r"datanode/1 +1\.9 GiB")
+        release.uninstall()
+        checked("keys keep their modes on a block volume, and it grows while it is mounted")
+
+
 class OneNode(unittest.TestCase):
     def test_life(self):
         self.addCleanup(lambda: print(kubectl("get", "pods,events", "--all-namespaces").stdout[-6000:]))
@@ -56,9 +97,7 @@ class OneNode(unittest.TestCase):
     def install(self):
         wait_for(lambda: is_ready(find("/api/v1/nodes/node")), "the node is ready")
         checked("the node is ready")
-        # The emulated processor is always busy. With the default requests, the storage pod would starve the chart's jobs.
-        shares = {role: {"requests": {"cpu": "10m"}} for role in ("metadata", "datanode", "frontend", "control")}
-        self.release = Release("storage", resources=shares, csi={"sidecars": {"provisioner": BUSYBOX, "resizer": BUSYBOX}})
+        self.release = Release("storage", resources=SHARES, csi={"sidecars": {"provisioner": BUSYBOX, "resizer": BUSYBOX}})
         self.release.apply()
         self.release.await_storage()
         self.sidecars = sidecars.Sidecars("storage")

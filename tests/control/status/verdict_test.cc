@@ -404,6 +404,24 @@ TEST_CASE("status: the roles at one address are one host, named by its data node
   CHECK(hosts[2].data_nodes.empty());
 }
 
+TEST_CASE("status: a pod gets advice for kubectl and Helm") {
+  Scene scene;
+  HelmRelease& release = scene.release.emplace();
+  release.name = "efs";
+  release.own_namespace = "storage";
+  release.own_pod = "openefs-0";
+  CHECK_THAT(JudgeCluster(scene).next.hint, Catch::Contains("nodesArePermanent"));
+  release.has_block_volumes = true;
+  CHECK_THAT(JudgeCluster(scene).next.hint, !Catch::Contains("nodesArePermanent"));
+  scene.held_blobs = 1;
+  CHECK(JudgeCluster(scene).next.command ==
+        "kubectl -n storage exec -i openefs-0 -- openefs cluster approve-deletion");
+  scene.Data(1).set_full(true);
+  CHECK(JudgeCluster(scene).next.command == "helm -n storage get values efs");
+  CHECK_THAT(JudgeCluster(scene).next.hint, Catch::Contains("raise volumes.data"));
+  CHECK(JudgeCluster(scene.StopData(1)).next.command == "kubectl -n storage get pods -o wide");
+}
+
 TEST_CASE("status: a shared volume counts once") {
   Scene scene;
   CHECK(CapacityOf(scene, HostsOf(scene)).free_bytes == 1'800);
