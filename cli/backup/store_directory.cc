@@ -65,18 +65,27 @@ std::string WritablePathFor(const std::string& store, const std::vector<HostRole
   return top;
 }
 
+bool MayChangeControlUnit(const std::string& config) {
+  const HostOptions host;
+  return FindHostRole(RolesBeside(config), Role::kControl) != nullptr && UnitsAreMeant(host) &&
+         LiesIn(config, host.config_dir) && ::geteuid() == 0;
+}
+
 }  // namespace
 
 absl::Status PrepareStoreDirectory(const std::string& path, const std::string& config) {
+  if (MayChangeControlUnit(config)) OPENEFS_RETURN_IF_ERROR(CheckUnitsCanSee(path));
+  OPENEFS_RETURN_IF_ERROR(MakeStoreDirectory(path));
+  return AllowStoreDirectory(path, config);
+}
+
+absl::Status AllowStoreDirectory(const std::string& path, const std::string& config) {
+  if (!MayChangeControlUnit(config)) return absl::OkStatus();
+  OPENEFS_RETURN_IF_ERROR(CheckUnitsCanSee(path));
+  if (LiesIn(path, "/var/backups")) return absl::OkStatus();  // the unit itself allows that
   const HostOptions host;
   const std::vector<HostRole> roles = RolesBeside(config);
   const HostRole* const node = FindHostRole(roles, Role::kControl);
-  if (node == nullptr || !UnitsAreMeant(host) || !LiesIn(config, host.config_dir) ||
-      ::geteuid() != 0)
-    return MakeStoreDirectory(path);
-  OPENEFS_RETURN_IF_ERROR(CheckUnitsCanSee(path));
-  OPENEFS_RETURN_IF_ERROR(MakeStoreDirectory(path));
-  if (LiesIn(path, "/var/backups")) return absl::OkStatus();  // the unit itself allows that
   OPENEFS_RETURN_IF_ERROR(AllowBackupDirectory(*node, WritablePathFor(path, roles)));
   OPENEFS_RETURN_IF_ERROR(ReloadUnits());
   if (StateOf(node->Unit()) == UnitState::kStopped) return absl::OkStatus();

@@ -116,7 +116,9 @@ absl::Status SetUpMirror(const MirrorOptions& options) {
   }
   const std::string before = metadata.config.mirror_dir;
   OPENEFS_ASSIGN_OR_RETURN(metadata.config.mirror_dir, WantedMirror(options, roles, node.mirror()));
-  if (metadata.config.mirror_dir != node.mirror().directory() ||
+  const std::filesystem::path wanted(metadata.config.mirror_dir);
+  if (wanted != node.mirror().directory() ||
+      VolumeIdOf(wanted.parent_path()) != node.mirror().volume_id() ||
       node.mirror().state() == MirrorState::FAILING)
     OPENEFS_RETURN_IF_ERROR(ConfigureMirror(options.host, metadata));
   OPENEFS_RETURN_IF_ERROR(AwaitMirror(options.host, metadata));

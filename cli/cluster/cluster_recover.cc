@@ -160,6 +160,11 @@ absl::Status ReviewGroup(const metadata::OfflineRecovery& node, GroupId group,
   return absl::OkStatus();
 }
 
+bool IsEmptyNode(const metadata::OfflineRecovery& node) {
+  const absl::StatusOr<metadata::SurvivingReplica> system = node.Inspect(kSystemGroup);
+  return system.ok() && system->last_index == 0;
+}
+
 absl::Status RecoverGroups(metadata::OfflineRecovery& node, const std::vector<GroupId>& groups) {
   for (const GroupId group : groups) {
     if (absl::Status done = node.Recover(group); !done.ok()) return done;
@@ -172,8 +177,10 @@ void PrintStepsOfPod() {
   std::printf("Next: clear the value stopMetadataOf, and continue as in %s.\n", kPodRunbook);
 }
 
-void PrintStepsOfSingleHost() {
+void PrintStepsOfSingleHost(const RoleConfig& config) {
   if (FindHelmRelease()) return PrintStepsOfPod();
+  // Until init has ended, no unit is enabled.
+  if (!config.joins) std::puts("If `cluster init` has sent you here, first repeat that command.");
   std::puts(
       "Next:\n"
       "  1. Run `systemctl restart openefs.target`, and remount clients: they may cache lost "
@@ -221,7 +228,7 @@ absl::Status RecoverAndAudit(metadata::OfflineRecovery& node, const RoleConfig& 
 absl::Status RecoverSingleHost(metadata::OfflineRecovery& node, const RoleConfig& config,
                                const std::set<GroupId>& groups) {
   OPENEFS_RETURN_IF_ERROR(RecoverAndAudit(node, config, {groups.begin(), groups.end()}, false));
-  PrintStepsOfSingleHost();
+  PrintStepsOfSingleHost(config);
   return absl::OkStatus();
 }
 
@@ -232,7 +239,8 @@ absl::Status RunRecover(const RecoverOptions& options) {
   OPENEFS_RETURN_IF_ERROR(BecomeOwnerOfNode(*config, !options.dry_run));
   OPENEFS_ASSIGN_OR_RETURN(
       const LocalRepair repair,
-      RepairLocalNode(*config, root_key, {options.salvage, options.dry_run, options.yes}));
+      RepairLocalNode(*config, root_key,
+                      {options.salvage, options.dry_run, options.yes, options.force}));
   if (repair.was_needed && options.dry_run) return absl::OkStatus();
   auto node = OpenStoppedNode(*config, root_key);
   if (!node.ok()) return node.status();
@@ -254,6 +262,11 @@ absl::Status RunRecover(const RecoverOptions& options) {
     }
     std::fflush(stdout);
   }
+  if (chosen.empty() && IsEmptyNode(*node)) {
+    return absl::FailedPreconditionError(
+        "neither this node nor a mirror has metadata: mount their disks. Unless other hosts have "
+        "it, restore a backup on a new cluster (docs/operators/backups.md)");
+  }
   if (chosen.empty()) {
     return absl::FailedPreconditionError(
         absl::StrCat("no group to recover on this node",
@@ -269,7 +282,7 @@ absl::Status RunRecover(const RecoverOptions& options) {
   if (options.dry_run) return absl::OkStatus();
   if (!options.yes) OPENEFS_RETURN_IF_ERROR(ConfirmByTyping("recover"));
   OPENEFS_RETURN_IF_ERROR(RecoverAndAudit(*node, *config, chosen, options.force));
-  repair.has_peers ? PrintStepsOfCluster() : PrintStepsOfSingleHost();
+  repair.has_peers ? PrintStepsOfCluster() : PrintStepsOfSingleHost(*config);
   return absl::OkStatus();
 }
 
@@ -289,7 +302,8 @@ void AddClusterRecoverCommand(CLI::App& cluster, int* exit_code) {
   recover->add_option("--group", options->groups, "Only these groups (default: all that need it)");
   recover->add_flag("--dry-run", options->dry_run, "Only show the replicas and what may be lost");
   recover->add_flag("--force", options->force,
-                    "Use this replica even if a better one or a quorum seems to exist");
+                    "Use this replica even if a better one or a quorum seems to exist, or the "
+                    "disk of its mirror is missing");
   recover->add_flag("--yes", options->yes, "Do not ask for confirmation");
   recover->callback([options, exit_code] {
     SetLogLevel(LogLevel::kError);

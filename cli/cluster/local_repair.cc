@@ -48,10 +48,18 @@ absl::StatusOr<LocalRepair> RepairLocalNode(const RoleConfig& config, const Root
   LocalRepair result{!repair->problems().empty(), repair->has_peers(), {}};
   if (!result.was_needed) return result;
   for (const std::string& problem : repair->problems()) SafePrintf("damaged: %s\n", problem);
-  SafePrintf("\n%s\n%s The damaged files are kept.\n", repair->DescribeMirror(),
+  if (repair->lacks_mirror_disk() && !result.has_peers && !options.force && !options.dry_run) {
+    std::fflush(stdout);
+    return absl::FailedPreconditionError(
+        absl::StrCat("the disk of the mirror ", config.mirror_dir,
+                     " is not mounted. Mount it and repeat this command, or add --force to give "
+                     "up the changes that only it has"));
+  }
+  SafePrintf("\n%s\n%s %s\n", repair->DescribeMirror(),
              options.salvage
                  ? "What no copy has is given up, and named."
-                 : "Changes that neither a mirror nor the readable files have are lost.");
+                 : "Changes that neither a mirror nor the readable files have are lost.",
+             repair->DescribeDamagedFiles());
   std::fflush(stdout);
   if (options.dry_run) return result;
   if (!options.yes) OPENEFS_RETURN_IF_ERROR(ConfirmByTyping("recover"));

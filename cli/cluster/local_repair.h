@@ -16,6 +16,7 @@ struct LocalRepairOptions {
   bool salvage = false;
   bool dry_run = false;
   bool yes = false;
+  bool force = false;  // also while the disk of the mirror is missing
 };
 
 struct LocalRepair {

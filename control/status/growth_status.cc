@@ -7,6 +7,7 @@
 #include "control/placement/fragment_places.h"
 #include "control/placement/growth.h"
 #include "control/placement/placement_view.h"
+#include "control/status/health_checks.h"
 #include "control/status/phrases.h"
 
 namespace openefs::control {
@@ -39,9 +40,10 @@ HealthFinding RiskNote(std::string text, Remedy remedy = {}) {
 }
 
 bool SurvivesMetadataDisk(const Observation& seen) {
-  return std::ranges::any_of(seen.metadata_nodes, [](const auto& node) {
+  return std::ranges::any_of(seen.metadata_nodes, [&seen](const auto& node) {
     const auto& mirror = node.second.mirror();
-    return mirror.state() == pb::MetadataNodeStatus::Mirror::FOLLOWING && !mirror.shares_volume();
+    return mirror.state() == pb::MetadataNodeStatus::Mirror::FOLLOWING && !mirror.shares_volume() &&
+           !IsOnUnmountedDisk(seen, mirror);
   });
 }
 

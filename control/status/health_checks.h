@@ -9,6 +9,9 @@
 
 namespace openefs::control {
 
+// mirror_checks.cc
+bool IsOnUnmountedDisk(const Observation& seen, const pb::MetadataNodeStatus::Mirror& mirror);
+
 class HealthChecks {
  public:
   explicit HealthChecks(const Observation& seen)

@@ -1,6 +1,7 @@
 // The health checks of damaged metadata stores, and of the mirror that protects a sole voter.
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/text.h"
 #include "control/status/health_checks.h"
@@ -23,18 +24,35 @@ bool IsSoleVoter(const pb::MetadataNodeStatus& node) {
 
 }  // namespace
 
+// The sandbox of the metadata node keeps the disk that it started with.
+bool IsOnUnmountedDisk(const Observation& seen, const MirrorReport& mirror) {
+  bool has_other_disk = false;
+  for (const auto& [id, node] : seen.data_nodes) {
+    if (mirror.volume_id() == 0 || node.volume_id() == mirror.volume_id()) return false;
+    has_other_disk |=
+        !node.directory().empty() && absl::StartsWith(mirror.directory(), node.directory() + "/");
+  }
+  return has_other_disk;
+}
+
 void HealthChecks::CheckStores(const std::string& who, const std::string& where,
                                const pb::MetadataNodeStatus& node) {
   const MirrorReport& mirror = node.mirror();
   for (const auto& group : node.groups()) {
     if (group.damage().empty() || !group.rebuild().empty()) continue;
     const bool heals = group.voters_size() > 1 || mirror.state() == MirrorReport::FOLLOWING;
+    const std::string recover = "systemctl stop openefs-metadata && openefs cluster recover";
+    Remedy remedy;
+    if (!heals) {
+      remedy = {recover + " --salvage", where + "; reading the damaged rows would stop the node"};
+    } else if (group.voters_size() == 1) {
+      remedy = {recover,
+                where + ", if the node does not restart by itself: it needs room for two stores"};
+    }
     Add(Health::kDegraded, heals ? DataSafety::kSafe : DataSafety::kAtRisk,
         absl::StrCat(who, " has a damaged store in group ", group.group(), ": ", group.damage(),
                      "."),
-        heals ? Remedy()
-              : Remedy{"systemctl stop openefs-metadata && openefs cluster recover --salvage",
-                       where + "; reading the damaged rows would stop the node"});
+        remedy);
   }
   const std::string what =
       absl::StrCat("The mirror of the metadata in ", ToValidUtf8(mirror.directory()));
@@ -43,6 +61,9 @@ void HealthChecks::CheckStores(const std::string& who, const std::string& where,
         absl::StrCat(what, " fails: ", mirror.problem(), "."),
         {kMirrorCommand,
          where + ", unless its disk can be mounted or freed; it takes another disk"});
+  } else if (IsOnUnmountedDisk(seen_, mirror)) {
+    Add(Health::kDegraded, DataSafety::kAtRisk, what + " is on a disk that is no longer mounted.",
+        {kMirrorCommand, where + "; it restarts the metadata node"});
   } else if (mirror.lag_ms() > kMirrorLateMs) {
     Add(Health::kDegraded, DataSafety::kAtRisk,
         absl::StrCat(what, " is ", mirror.lag_ms() / 1'000, " s behind. Garbage collection waits."),

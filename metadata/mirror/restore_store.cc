@@ -1,5 +1,6 @@
 #include "metadata/mirror/restore_store.h"
 
+#include <algorithm>
 #include <chrono>
 #include <future>
 #include <thread>
@@ -51,6 +52,24 @@ absl::Status CheckLogContinues(const NodeFiles& node, const StoreKeys& keys, Gro
                                           log.contents.last_index));
 }
 
+absl::Status CheckFreeBytes(const NodeFiles& node, uint64_t needed) {
+  const uint64_t free = PosixFileSystem()->FreeBytes(node.directory).value_or(UINT64_MAX);
+  if (free >= needed) return absl::OkStatus();
+  return absl::ResourceExhaustedError(absl::StrCat("a new store needs ", needed >> 20, " MiB, and ",
+                                                   node.directory, " has ", free >> 20,
+                                                   " MiB free"));
+}
+
+// The last entry of the group in a copy that the node's log continues.
+absl::StatusOr<uint64_t> FindContinuedEnd(const NodeFiles& node, const std::string& copy,
+                                          GroupId group, const StoreKeys& keys) {
+  if (IncarnationIn(copy, node.node_id) != IncarnationIn(node.directory, node.node_id))
+    return absl::DataLossError("the mirror and the node have different identities");
+  OPENEFS_ASSIGN_OR_RETURN(LogPositions ends, FindEndsOfCopy(copy, keys.node));
+  OPENEFS_RETURN_IF_ERROR(CheckLogContinues(node, keys, group, ends[group].index));
+  return ends[group].index;
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<replication::LogStore>> OpenOwnLog(const NodeFiles& node,
@@ -92,13 +111,28 @@ absl::StatusOr<std::string> ClearBuildingSite(const NodeFiles& node, GroupId gro
   return path;
 }
 
+// The margin is for the replay of a log, and for compactions meanwhile.
+absl::Status CheckRoomForSecondStore(const NodeFiles& node, GroupId group) {
+  constexpr uint64_t kLeastMarginBytes = uint64_t{64} << 20;
+  uint64_t bytes = BytesBelow(GroupDirectory(node.directory, group));
+  if (const absl::StatusOr<std::string> copy = FindMirrorCopy(node); copy.ok())
+    bytes = std::max(bytes, BytesBelow(GroupDirectory(*copy, group)));
+  return CheckFreeBytes(node, bytes + bytes / 4 + kLeastMarginBytes);
+}
+
+bool MirrorReplacesStore(const NodeFiles& node, GroupId group, const StoreKeys& keys) {
+  const absl::StatusOr<std::string> copy = FindMirrorCopy(node);
+  return copy.ok() && FindContinuedEnd(node, *copy, group, keys).ok() &&
+         VerifyMirrorStores(*copy, keys.node).ok();
+}
+
 // A group that began after the copy was made has all its entries in the copy's log.
 absl::StatusOr<std::string> BuildStoreFromMirror(const NodeFiles& node, const std::string& copy,
                                                  GroupId group, const StoreKeys& keys) {
   OPENEFS_ASSIGN_OR_RETURN(std::string built, ClearBuildingSite(node, group));
   const std::string source = GroupDirectory(copy, group);
-  absl::Status status;
-  if (FileExists(source)) {
+  absl::Status status = CheckFreeBytes(node, BytesBelow(source));
+  if (status.ok() && FileExists(source)) {
     status = CopyRocksKv(source, built);
     if (status.ok()) status = VerifyGroupStore(built, keys.node).status();
   }
@@ -117,14 +151,10 @@ absl::Status ReplaceStore(const NodeFiles& node, GroupId group, const std::strin
 
 absl::Status HealStore(const NodeFiles& node, GroupId group, const StoreKeys& keys) {
   OPENEFS_ASSIGN_OR_RETURN(const std::string copy, FindMirrorCopy(node));
-  if (IncarnationIn(copy, node.node_id) != IncarnationIn(node.directory, node.node_id))
-    return absl::DataLossError("the mirror and the node have different identities");
-  OPENEFS_ASSIGN_OR_RETURN(LogPositions ends, FindEndsOfCopy(copy, keys.node));
-  OPENEFS_RETURN_IF_ERROR(CheckLogContinues(node, keys, group, ends[group].index));
+  OPENEFS_ASSIGN_OR_RETURN(const uint64_t end, FindContinuedEnd(node, copy, group, keys));
   OPENEFS_ASSIGN_OR_RETURN(const std::string built, BuildStoreFromMirror(node, copy, group, keys));
   OPENEFS_ASSIGN_OR_RETURN(const uint64_t index, VerifyGroupStore(built, keys.node));
-  if (index != ends[group].index)
-    return absl::DataLossError("the mirror's log does not continue its store");
+  if (index != end) return absl::DataLossError("the mirror's log does not continue its store");
   OPENEFS_RETURN_IF_ERROR(ReplaceStore(node, group, built));
   Log(LogLevel::kWarning, "metadata.store_restored", {{"group", group}, {"from", copy}});
   return absl::OkStatus();

@@ -15,6 +15,11 @@ namespace openefs::metadata {
 absl::StatusOr<std::unique_ptr<replication::LogStore>> OpenOwnLog(const NodeFiles& node,
                                                                   const NodeKeyPtr& node_key);
 
+// RESOURCE_EXHAUSTED: another store of the group may not fit beside the present one.
+absl::Status CheckRoomForSecondStore(const NodeFiles& node, GroupId group);
+// Whether the mirror is intact, and the node's log continues it. Reads all of it.
+bool MirrorReplacesStore(const NodeFiles& node, GroupId group, const StoreKeys& keys);
+
 // Builds the group's store from `copy` under a temporary name, and returns that path.
 absl::StatusOr<std::string> BuildStoreFromMirror(const NodeFiles& node, const std::string& copy,
                                                  GroupId group, const StoreKeys& keys);

@@ -246,8 +246,10 @@ class Service final : public MetadataService {
     mirror_->Start();
   }
 
-  void RestartToHeal(ScrubbableKv& store, const absl::Status& damage) {
+  // Without room it would not start again, so it serves what it can until an operator recovers it.
+  void RestartToHeal(GroupId group, ScrubbableKv& store, const absl::Status& damage) {
     if (mirror_ == nullptr || !options_.on_restart_needed || !mirror_->CanRepair()) return;
+    if (!CheckRoomForSecondStore(files_, group).ok()) return;
     store.MarkDamaged(damage);
     options_.on_restart_needed();
   }

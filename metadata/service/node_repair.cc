@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "common/assign_or_return.h"
 #include "common/crypto/root_key_proof.h"
@@ -108,6 +109,8 @@ absl::Status NodeRepair::ExamineStores() {
       applied_[group] = *index;
     } else {
       problems_.push_back(absl::StrCat("group ", group, ": ", index.status().message()));
+      if (!CheckRoomForSecondStore(files_, group).ok() && MirrorReplacesStore(files_, group, keys_))
+        to_delete_.insert(group);
     }
   }
   return absl::OkStatus();
@@ -136,8 +139,20 @@ absl::Status NodeRepair::CheckLog() const {
   return absl::OkStatus();
 }
 
+bool NodeRepair::lacks_mirror_disk() const {
+  const std::filesystem::path mirror(files_.mirror_directory);
+  return !mirror.empty() && !FileExists(mirror) && !FileExists(mirror.parent_path() / "STORE");
+}
+
+std::string NodeRepair::DescribeDamagedFiles() const {
+  if (to_delete_.empty()) return "The damaged files are kept.";
+  return absl::StrCat("The disk has no room for two stores, so the damaged one of group ",
+                      absl::StrJoin(to_delete_, ", "), " is deleted. Its mirror is intact.");
+}
+
 std::string NodeRepair::DescribeMirror() const {
-  if (copy_.empty()) return "This node has no mirror.";
+  if (files_.mirror_directory.empty()) return "This node has no mirror.";
+  if (copy_.empty()) return absl::StrCat("There is no mirror in ", files_.mirror_directory, ".");
   return absl::StrCat("The mirror was last written at ", UtcText(LastWriteMs(copy_)), ".");
 }
 
@@ -203,6 +218,7 @@ absl::Status NodeRepair::Salvage(GroupId group, Outcome* outcome) {
   OPENEFS_RETURN_IF_ERROR(
       replication::ScanLog(LogDirectoryIn(files_.directory), keys_.node.get(), note));
   OPENEFS_ASSIGN_OR_RETURN(const std::string built, ClearBuildingSite(files_, group));
+  OPENEFS_RETURN_IF_ERROR(CheckRoomForSecondStore(files_, group));
   const absl::StatusOr<Salvaged> salvaged =
       SalvageStore(GroupDirectory(files_.directory, group), built, group, keys_, last_index);
   if (!salvaged.ok()) {
@@ -233,11 +249,14 @@ absl::Status NodeRepair::RestoreFromMirror(GroupId group) {
 
 // A mirror that lacks entries is the last resort: the damaged store may have all of them.
 absl::Status NodeRepair::ReplaceDamagedStore(GroupId group, Outcome* outcome) {
-  const bool is_there = FindRocksStore(GroupDirectory(files_.directory, group)).ok();
+  const std::string store = GroupDirectory(files_.directory, group);
+  if (to_delete_.contains(group)) OPENEFS_RETURN_IF_ERROR(replication::RemoveTree(store));
+  const bool is_there = FindRocksStore(store).ok();
   absl::Status restored = HealStore(files_, group, keys_);
   const bool takes_mirror =
       !restored.ok() && !copy_.empty() && !(is_there && HasGapAfterMirror(group));
   if (takes_mirror) restored = RestoreFromMirror(group);
+  if (absl::IsResourceExhausted(restored)) return restored;
   if (!restored.ok() && salvage_ && is_there) {
     absl::Status salvaged = Salvage(group, outcome);
     if (!absl::IsDataLoss(salvaged) || takes_mirror || copy_.empty()) return salvaged;
@@ -277,7 +296,12 @@ absl::Status NodeRepair::Run(Outcome* outcome) && {
   const std::unique_ptr<StoreDirectory> lock = std::move(lock_);
   for (const GroupId group : groups_) {
     if (applied_.contains(group)) continue;
-    OPENEFS_RETURN_IF_ERROR(ReplaceDamagedStore(group, outcome));
+    const absl::Status replaced = ReplaceDamagedStore(group, outcome);
+    if (absl::IsResourceExhausted(replaced)) {
+      return absl::ResourceExhaustedError(absl::StrCat(
+          "group ", group, ": ", replaced.message(), ". Make room there, and repeat this command"));
+    }
+    OPENEFS_RETURN_IF_ERROR(replaced);
     OPENEFS_ASSIGN_OR_RETURN(applied_[group],
                              VerifyGroupStore(GroupDirectory(files_.directory, group), keys_.node));
   }

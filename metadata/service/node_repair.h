@@ -1,5 +1,6 @@
 // Makes the directory of a stopped metadata node usable again, from its mirror and from what can
-// still be read. Nothing is deleted: what is replaced is set aside. Every step can be repeated.
+// still be read. What is replaced is set aside. Only a store that the mirror replaces in full is
+// deleted, if the disk cannot hold both. Every step can be repeated.
 #pragma once
 
 #include <map>
@@ -25,7 +26,11 @@ class NodeRepair {
   // For people. Empty: nothing is wrong that Run could mend.
   const std::vector<std::string>& problems() const { return problems_; }
   bool has_peers() const { return has_peers_; }
-  std::string DescribeMirror() const;  // a sentence
+  // Whether the disk that is configured for the mirror is not there.
+  bool lacks_mirror_disk() const;
+  // These two give a sentence.
+  std::string DescribeMirror() const;
+  std::string DescribeDamagedFiles() const;
 
   struct Outcome {
     std::vector<std::string> lines;  // what was done and what is lost, for people
@@ -63,6 +68,7 @@ class NodeRepair {
   bool is_lost_ = false;  // the directory is empty, or has been formatted anew
   std::vector<std::string> bad_files_;
   std::map<GroupId, uint64_t> applied_;  // of the intact stores
+  std::set<GroupId> to_delete_;
 };
 
 }  // namespace openefs::metadata

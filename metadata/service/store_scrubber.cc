@@ -113,7 +113,7 @@ void StoreScrubber::Repair(Replica& replica, const absl::Status& damage) {
     return node_->Rebuild(replica.group, damage);
   }
   replica.needed_ms = now_ms;
-  if (heal_ && group.is_leader) heal_(*replica.engine, damage);
+  if (heal_ && group.is_leader) heal_(replica.group, *replica.engine, damage);
   // A new member would refuse the snapshots of this store.
   if (group.is_leader && now_ms >= replica.next_transfer_ms) {
     replica.next_transfer_ms = now_ms + kScrubRetryMs;

@@ -24,7 +24,7 @@ class StoreScrubber {
   // Engines and node must live until Stop. Add may be called from any thread.
   void Add(GroupId group, ScrubbableKv* engine);
   // `heal` is offered each damaged store that its group cannot do without, again and again.
-  using Heal = std::function<void(ScrubbableKv&, const absl::Status& damage)>;
+  using Heal = std::function<void(GroupId, ScrubbableKv&, const absl::Status& damage)>;
   void Start(replication::ReplicaNode* node, Heal heal = nullptr);
   void Stop();
 

@@ -5,6 +5,7 @@ right or is named as lost, and writes work.
 usage: disks_test.py OPENEFS_BINARY [Lost | Outdated | Full]
 """
 
+import concurrent.futures
 import itertools
 import os
 import pathlib
@@ -93,6 +94,29 @@ class Lost(Disks):
             host.empty("data")
             host.systemctl("start", "openefs.target")
             host.paste(wait_for(lambda: host.ask_status().get("next_command"), "status names a command"))
+            self.assert_writes_work()
+
+    def test_recovery_waits_for_the_disk_of_the_mirror(self):
+        host = self.set_up_host(data=1024, disk1=1024, disk2=1024)
+        with self.reporting(host, "disk1"):
+            self.await_healthy()
+            host.stop()
+            for segment in pathlib.Path(host.path("data/metadata/log")).glob("*.log"):
+                segment.unlink()
+            subprocess.run(["mount", "-t", "tmpfs", "tmpfs", host.path("disk1")], check=True)
+            try:
+                self.assertIn("is not mounted. Mount it", host.execute(["cluster", "recover"]))
+            finally:
+                subprocess.run(["umount", host.path("disk1")], check=True)
+            host.paste("openefs cluster recover")
+            self.assert_writes_work()
+
+            self.await_healthy()
+            host.stop()
+            for segment in pathlib.Path(host.path("data/metadata/log")).glob("*.log"):
+                segment.unlink()
+            host.empty("disk1")
+            host.paste("openefs cluster recover --force")
             self.assert_writes_work()
 
     def test_the_only_data_disk(self):
@@ -218,6 +242,28 @@ class Full(Disks):
     def test_another_program_fills_the_only_disk(self):
         self.set_up_host(data=900)
         self.fill_from_outside("data")
+
+    def test_a_damaged_store_whose_disk_cannot_hold_two(self):
+        host = self.set_up_host(data=1500, disk1=2048)
+        with self.reporting(host, "data"):
+            shares = [{f"more-{client}-{number}": 16 << 10 for number in range(1500)} for client in range(8)]
+            with concurrent.futures.ThreadPoolExecutor(len(shares)) as clients:
+                self.assertEqual(list(clients.map(lambda files: host.write(self.address, files), shares)), [{0}] * len(shares))
+            self.files |= {name: size for files in shares for name, size in files.items()}
+            host.systemctl("stop", "openefs-metadata")
+            with open(host.path("etc/metadata.yaml"), "a") as config:
+                config.write(f"reserve_bytes: {16 << 20}\n")
+            host.systemctl("start", "openefs-metadata")
+            self.await_healthy()
+            host.systemctl("stop", "openefs-metadata")
+            size = shutil.disk_usage(host.path("data")).used + (110 << 20)
+            subprocess.run(["mount", "-o", f"remount,size={size}", host.path("data")], check=True)
+            values = max(pathlib.Path(host.path("data/metadata/group-1")).rglob("*.blob"), key=os.path.getsize)
+            single_host.flip(values, values.stat().st_size // 2, 0)
+            host.systemctl("start", "openefs-metadata")
+            self.await_status("the mirror is verified", lambda now: host.has_mirror())
+            self.assertIn("is deleted", host.paste(self.await_finding("has a damaged store")["command"]))
+            self.assert_writes_work()
 
     def test_a_client_fills_the_only_disk(self):
         host = self.set_up_host(data=600)

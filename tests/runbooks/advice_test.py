@@ -149,6 +149,24 @@ class OneHost(AdviceCase):
         self.paste(host, "systemctl stop openefs-metadata; rm /var/lib/openefs/metadata/group-1/*/*.sst; systemctl start openefs-metadata")
         self.follow("has replaced a store")
 
+    def test_the_disk_of_the_mirror_is_replaced(self):
+        host = self.one_host()
+        self.await_finding(host, "survives the loss of any one disk")
+        host.run("systemctl", "stop", "openefs-datanode@disk1")
+        self.swap_disk(host, "/mnt/disk1")
+        self.paste(host, "install -d -o openefs -g openefs /mnt/disk1/openefs; systemctl start openefs-datanode@disk1")
+        self.follow("on a disk that is no longer mounted")
+        self.paste(host, "ls /mnt/disk1/openefs/metadata-mirror/*/COMPLETE")
+
+    def test_backups_go_on_after_a_purge(self):
+        host = self.one_host()
+        self.paste(host, "openefs backup set-store /mnt/backup/openefs --recovery-key recovery-key; cp /etc/openefs/root-key saved")
+        host.copy(kit.package(), "/root/openefs.deb")
+        self.paste(host, "dpkg --purge openefs; rm -rf /etc/openefs; dpkg -i openefs.deb; install -m 600 saved /etc/openefs/root-key")
+        self.paste(host, INIT + lab.NET + ".1.0/24 --keep-root-key")
+        self.paste(host, "openefs backup create web")
+        self.files.check()
+
     def test_backups_and_notices(self):
         host = self.one_host()
         self.paste(host, "openefs backup set-store /mnt/backup/store --recovery-key key; openefs backup create web; "
