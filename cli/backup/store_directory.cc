@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/connection/cluster_connection.h"
 #include "cli/host/drop_in.h"
 #include "cli/host/host_roles.h"
 #include "cli/host/start_roles.h"
@@ -18,6 +19,7 @@
 #include "common/files.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
+#include "control/backup_engine/stores.h"
 #include "control/object_store/descriptor.h"
 
 namespace openefs::cli {
@@ -71,14 +73,7 @@ bool MayChangeControlUnit(const std::string& config) {
          LiesIn(config, host.config_dir) && ::geteuid() == 0;
 }
 
-}  // namespace
-
-absl::Status PrepareStoreDirectory(const std::string& path, const std::string& config) {
-  if (MayChangeControlUnit(config)) OPENEFS_RETURN_IF_ERROR(CheckUnitsCanSee(path));
-  OPENEFS_RETURN_IF_ERROR(MakeStoreDirectory(path));
-  return AllowStoreDirectory(path, config);
-}
-
+// The directory may be missing.
 absl::Status AllowStoreDirectory(const std::string& path, const std::string& config) {
   if (!MayChangeControlUnit(config)) return absl::OkStatus();
   OPENEFS_RETURN_IF_ERROR(CheckUnitsCanSee(path));
@@ -92,6 +87,33 @@ absl::Status AllowStoreDirectory(const std::string& path, const std::string& con
   PrintNotice("Restarting this host's control node, so that it may write to " + path + ".");
   OPENEFS_RETURN_IF_ERROR(RestartUnit(node->Unit()));
   return AwaitRole(host, *node);
+}
+
+absl::Status AllowWrittenStores(const std::string& config) {
+  OPENEFS_ASSIGN_OR_RETURN(const ClusterConnection cluster, ConnectToCluster({.config = config}));
+  metadata::RecordStore records(cluster.client.get());
+  OPENEFS_ASSIGN_OR_RETURN(const auto stores, control::ListBackupStores(records));
+  for (const pb::BackupStore& store : stores) {
+    const std::string& url = store.location().url();
+    if (!store.read_only() && url.starts_with('/'))
+      OPENEFS_RETURN_IF_ERROR(AllowStoreDirectory(url, config));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status PrepareStoreDirectory(const std::string& path, const std::string& config) {
+  if (MayChangeControlUnit(config)) OPENEFS_RETURN_IF_ERROR(CheckUnitsCanSee(path));
+  OPENEFS_RETURN_IF_ERROR(MakeStoreDirectory(path));
+  return AllowStoreDirectory(path, config);
+}
+
+void AllowStoreDirectories(const std::string& config) {
+  if (!MayChangeControlUnit(config)) return;
+  if (const absl::Status allowed = AllowWrittenStores(config); !allowed.ok())
+    PrintNotice(
+        absl::StrCat("warning: this host may be unable to write backups: ", allowed.message()));
 }
 
 void WarnOfSharedDisk(const std::string& path, const std::string& config) {

@@ -11,8 +11,9 @@ namespace openefs::cli {
 // lets the control node's unit write there, which restarts that node. Errors are one line.
 absl::Status PrepareStoreDirectory(const std::string& path, const std::string& config);
 
-// Only the part of that for the unit. The directory may be missing.
-absl::Status AllowStoreDirectory(const std::string& path, const std::string& config);
+// Lets the new unit of a control node write to the stores that the cluster has. A failure only
+// warns.
+void AllowStoreDirectories(const std::string& config);
 
 // Says on standard error if it shares a disk with a node of this host.
 void WarnOfSharedDisk(const std::string& path, const std::string& config);

@@ -41,7 +41,6 @@
 #include "common/random.h"
 #include "common/return_if_error.h"
 #include "common/text.h"
-#include "control/backup_engine/stores.h"
 #include "control/enrolment/join_tokens.h"
 #include "control/membership/metadata_places.h"
 #include "control/provisioning/bootstrap.h"
@@ -354,18 +353,6 @@ absl::Status InviteHosts(const InitOptions& options, const HostRole& metadata,
   return absl::OkStatus();
 }
 
-// The cluster remembers its directory stores, but the units of an adopting host are new.
-absl::Status AllowBackupStores(const std::string& config, metadata::MetadataClient& client) {
-  metadata::RecordStore records(&client);
-  OPENEFS_ASSIGN_OR_RETURN(const auto stores, control::ListBackupStores(records));
-  for (const pb::BackupStore& store : stores) {
-    const std::string& url = store.location().url();
-    if (!store.read_only() && url.starts_with('/'))
-      OPENEFS_RETURN_IF_ERROR(AllowStoreDirectory(url, config));
-  }
-  return absl::OkStatus();
-}
-
 absl::Status Init(const InitOptions& options) {
   const absl::StatusOr<std::vector<HostRole>> roles = PrepareHost(options);
   if (!roles.ok()) return roles.status();
@@ -387,10 +374,8 @@ absl::Status Init(const InitOptions& options) {
   for (const HostRole& role : *roles) {
     if (absl::Status serves = AwaitRole(options.host, role); !serves.ok()) return serves;
   }
-  if (options.host.adopts) {
-    OPENEFS_RETURN_IF_ERROR(
-        AllowBackupStores(ConfigPath(options.host.config_dir, metadata.name), *cluster.client));
-  }
+  if (options.host.adopts)
+    AllowStoreDirectories(ConfigPath(options.host.config_dir, metadata.name));
   std::fprintf(stderr,
                "Everything is encrypted with %s: save a copy where no disk of the cluster is.\n",
                EscapeUnprintable(metadata.config.root_key_file).c_str());

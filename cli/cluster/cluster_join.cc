@@ -16,6 +16,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/backup/store_directory.h"
 #include "cli/cluster/first_mount.h"
 #include "cli/cluster/second_disk.h"
 #include "cli/connection/cluster_connection.h"
@@ -200,6 +201,8 @@ class Join {
     for (const HostRole& role : roles_) {
       if (absl::Status serves = AwaitRole(options_.host, role); !serves.ok()) return serves;
     }
+    if (const HostRole* const api = FindHostRole(roles_, Role::kControl))
+      AllowStoreDirectories(ConfigPath(options_.host.config_dir, api->name));
     return Tell();
   }
 

@@ -7,14 +7,27 @@ import { html, useState } from './vendor/preact.js';
 const EVERY_MS = 30_000;
 const HIDDEN = 'HIDDEN_DUE_TO_SECURITY_REASONS';
 
+// Longer ids are UUIDs, which may wrap at their hyphens.
+const LONGEST_UNBROKEN_ID = 26;
+
 const resourcesOf = ({ Resources: resources, record }) =>
   resources.map(
     ({ ResourceName: id }, i) =>
-      html`<div><span class="unbroken">${printable(id)}</span> ${printable(record.resources[i].name)}</div>`,
+      html`<div>
+        <span class=${id.length > LONGEST_UNBROKEN_ID ? '' : 'unbroken'}>${printable(id)}</span>${' '}
+        ${printable(record.resources[i].name)}
+      </div>`,
   );
 
+function Caller({ Username: user, record }) {
+  return html`${user ?? 'unidentified'}
+    <div class="note">from ${record.sourceIPAddress}</div>
+    <div class="note">${record.recipientAccountId}</div>`;
+}
+
 function Result({ errorCode: code, errorMessage: message }) {
-  return html`<span title=${message}><${State} tone=${code ? 'bad' : 'good'}>${code ?? 'ok'}<//></span>`;
+  const words = (code ?? 'ok').split(/(?<=[a-z])(?=[A-Z])/).map((word) => html`${word}<wbr />`);
+  return html`<span title=${message}><${State} tone=${code ? 'bad' : 'good'}><span>${words}</span><//></span>`;
 }
 
 // Secrets were replaced before the event was stored.
@@ -30,9 +43,7 @@ function Event({ EventName: name, record }) {
 const COLUMNS = [
   ['Event', Event],
   ['Time', (event) => dateAndTime(event.EventTime)],
-  ['User', (event) => event.Username ?? 'unidentified'],
-  ['Account', ({ record }) => record.recipientAccountId ?? '–'],
-  ['From', ({ record }) => record.sourceIPAddress],
+  ['User', Caller],
   ['Resources', (event) => (event.Resources.length > 0 ? resourcesOf(event) : '–')],
   ['Result', ({ record }) => html`<${Result} ...${record} />`],
 ];

@@ -156,6 +156,7 @@ export function Cluster({ caller, cluster, activity }) {
     <${Verdict} cluster=${cluster} />
     <${Problem} error=${cluster.error} />
     <${Activity} activity=${activity} />
+    ${status && cluster.error && html`<p class="note outdated">The last known state:</p>`}
     ${
       status &&
       html`

@@ -78,13 +78,13 @@ export function Policy({ api, id, fileSystem }) {
   const remove = () => api.deletePolicy(id).then(reload);
   const withoutPolicy = fileSystem.InheritedAccess
     ? `It inherits restrictions from ${fileSystem.InheritedAccess.SourceFileSystemId}.`
-    : 'Every client that reaches a mount target has full access.';
+    : 'Every client that the security groups admit has full access.';
   const actions = html`
     <${DialogButton} label="Edit policy" ...${editing} />
     ${
       policy &&
       html`<${ConfirmButton} label="Delete" about="the policy" submit=${remove}>
-        <p>Every client that reaches a mount target will have full access.</p>
+        <p>Every client that the security groups admit will have full access.</p>
       <//>`
     }
   `;

@@ -97,6 +97,7 @@ void HealthChecks::CheckHost(const ClusterHost& host) {
       role == Role::kMetadata ? CheckMetadataNode(host, id) : CheckDataNode(host, id);
       const std::string path = DiskPathOf(seen_, {role, id});
       for (size_t i = first; i < findings_.size(); ++i) {
+        if (!findings_[i].topic.empty()) continue;  // it is about another disk
         findings_[i].topic = calls::FormatNodeName({role, id});
         if (!path.empty()) absl::StrAppend(&findings_[i].text, " The node's path is ", path, ".");
       }
@@ -137,6 +138,8 @@ void HealthChecks::ReportSilentNode(const std::string& who, const std::string& w
 }
 
 void HealthChecks::CheckFrontEnds() {
+  constexpr char kFrontEndLogHint[] =
+      "; if it stays down, `journalctl -e -u openefs-frontend` names the cause";
   std::set<std::string> zones;
   for (const ClusterHost& host : hosts_) zones.insert(host.zones.begin(), host.zones.end());
   std::erase_if(zones, [&](const auto& zone) { return HasFrontEndFor(seen_.front_ends, zone); });
@@ -147,7 +150,8 @@ void HealthChecks::CheckFrontEnds() {
   }
   if (seen_.front_ends.front_ends().empty()) {
     return Add(Health::kUnavailable, DataSafety::kSafe, "No front-end is running.",
-               {"systemctl restart openefs-frontend", "on a host in each zone"});
+               {"systemctl restart openefs-frontend",
+                absl::StrCat("on a host in each zone", kFrontEndLogHint)});
   }
   for (const std::string& zone : zones) {
     // Its front-ends probably run, and CheckLinks names the remedy.
@@ -159,7 +163,8 @@ void HealthChecks::CheckFrontEnds() {
                              ? "Another zone takes over its mount targets."
                              : "Its clients wait, because no other zone can take its addresses."),
             is_cut_off ? Remedy()
-                       : Remedy{"systemctl restart openefs-frontend", "on a host in " + zone});
+                       : Remedy{"systemctl restart openefs-frontend",
+                                "on a host in " + zone + kFrontEndLogHint});
   }
 }
 

@@ -56,6 +56,7 @@ void HealthChecks::CheckStores(const std::string& who, const std::string& where,
   }
   const std::string what =
       absl::StrCat("The mirror of the metadata in ", ToValidUtf8(mirror.directory()));
+  const size_t before = findings_.size();
   if (mirror.state() == MirrorReport::FAILING) {
     Add(Health::kDegraded, DataSafety::kAtRisk,
         absl::StrCat(what, " fails: ", mirror.problem(), "."),
@@ -70,6 +71,7 @@ void HealthChecks::CheckStores(const std::string& who, const std::string& where,
         {"dmesg",
          absl::StrCat(where, "; if that disk is slow: ", kMirrorCommand, " --disk OTHER")});
   }
+  if (findings_.size() > before) findings_.back().topic = "mirror";
   if (!mirror.replaced().empty()) {
     std::string remove = "rm -r";
     for (const std::string& path : mirror.replaced())

@@ -255,6 +255,19 @@ class ConsoleTest(unittest.TestCase):
         self.see("webhook=(hidden)", "[aria-label='Events']")
         self.assertNotIn("secret-4711", self.browser.page_source)
 
+    def test_the_audit_log_fits_a_laptop(self):
+        self.addCleanup(self.browser.set_window_rect, **self.browser.get_window_rect())
+        self.browser.set_window_size(1280, 900)
+        self.dev.run("fs", "create", "audited")
+        self.dev.run("fs", "delete", "no-such-name")
+        self.sign_in()
+        self.click("//nav[@aria-label='Pages']/a[.='Audit log']")
+        self.see("creationToken=", "[aria-label='Events']")
+        table = self.browser.find_element(By.CLASS_NAME, "whole-words")
+        self.assertEqual(table.get_property("scrollWidth"), table.get_property("clientWidth"))
+        self.assertEqual(len({each.rect["height"] for each in table.find_elements(By.XPATH, ".//code[contains(., 'creationToken=') "
+                                                                                           "or contains(., 'name=audited')]")}), 1)
+
     def test_a_lock_is_found_and_its_holder_evicted(self):
         _, target = self.open_new("locked", "Locks")
         self.see("No client has a lease.")

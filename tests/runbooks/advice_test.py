@@ -158,7 +158,7 @@ class OneHost(AdviceCase):
         self.follow("on a disk that is no longer mounted")
         self.paste(host, "ls /mnt/disk1/openefs/metadata-mirror/*/COMPLETE")
 
-    def test_backups_go_on_after_a_purge(self):
+    def test_new_units_may_write_backups(self):
         host = self.one_host()
         self.paste(host, "openefs backup set-store /mnt/backup/openefs --recovery-key recovery-key; cp /etc/openefs/root-key saved")
         host.copy(kit.package(), "/root/openefs.deb")
@@ -166,6 +166,10 @@ class OneHost(AdviceCase):
         self.paste(host, INIT + lab.NET + ".1.0/24 --keep-root-key")
         self.paste(host, "openefs backup create web")
         self.files.check()
+
+        second = self.boot("disk1", "backup")
+        self.join(second, {"said": self.paste(host, "openefs cluster token create")}, "--az az-b --disk /mnt/disk1")
+        self.assertIn("/mnt/backup", self.paste(second, "systemctl show --property ReadWritePaths openefs-control"))
 
     def test_backups_and_notices(self):
         host = self.one_host()
