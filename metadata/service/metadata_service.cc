@@ -295,6 +295,7 @@ class Service final : public MetadataService {
     node_options.read_leases = options_.read_leases;
     node_options.shares_disk = options_.shares_disk;
     node_options.snapshot_reserve_bytes = options_.reserve_bytes;
+    node_options.segment_bytes = std::min(node_options.segment_bytes, LargestSegmentBytes());
     node_options.machine_bytes = [this](GroupId id) -> uint64_t {
       const GroupTable::Entry* const entry = groups_.FindEntry(id);
       return entry == nullptr ? 0 : entry->store_bytes.load();
@@ -306,6 +307,16 @@ class Service final : public MetadataService {
     node_ = replication::MakeReplicaNode(std::move(node_options), transport_, clock_);
     if (absl::Status opened = AddGroups(); !opened.ok()) return opened;
     return root_keys_->Claim();  // before the log, which may be rebuilt
+  }
+
+  // The log always has a whole segment, and at times two. They must leave a small disk to the
+  // stores.
+  uint64_t LargestSegmentBytes() const {
+    constexpr uint64_t kLeastSegmentBytes = uint64_t{16} << 20;
+    std::error_code unknown;  // the capacity is then the largest number
+    const uint64_t capacity = std::filesystem::space(options_.directory, unknown).capacity;
+    const uint64_t usable = capacity - std::min(capacity, options_.reserve_bytes);
+    return std::max(kLeastSegmentBytes, usable >> 23 << 20);  // an eighth, in whole MiB
   }
 
   std::string LogDirectory() const { return directory_->path() + "/log"; }
