@@ -164,7 +164,8 @@ absl::Status CheckBlockVolumes(const std::string& name, const BlockVolumeOptions
   std::erase_if(dropped.retained, is_wanted);
   if (dropped.MayHoldData()) {
     return absl::FailedPreconditionError(
-        "volumes.pods: the data is on the volumes of three pods, so it must stay 3");
+        "volumes.pods: the data is on the volumes of three pods, so it must stay 3: add --set "
+        "volumes.pods=3");
   }
   for (const auto& [claim, size] : sizes) {
     if (!present.claims.contains(claim)) continue;

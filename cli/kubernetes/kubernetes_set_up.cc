@@ -41,9 +41,11 @@ absl::Status ProvideKeysAndRecord(KubernetesClient& api, const SetUpOptions& opt
                                   ClusterRecord before, bool has_volumes,
                                   const std::function<absl::Status(ClusterRecord&)>& change) {
   OPENEFS_RETURN_IF_ERROR(change(before));
-  OPENEFS_ASSIGN_OR_RETURN(
-      const SealingKey root_key,
-      ProvideSecrets(api, options.secrets, has_volumes || !before.cluster_id.empty()));
+  SecretOptions secrets = options.secrets;
+  // The volumes of an earlier installation may name a backup store.
+  if (has_volumes && before.cluster_id.empty()) secrets.generates_recovery_key = false;
+  OPENEFS_ASSIGN_OR_RETURN(const SealingKey root_key,
+                           ProvideSecrets(api, secrets, has_volumes || !before.cluster_id.empty()));
   // The driver's pods cannot start without the authority, which follows from the root key.
   OPENEFS_ASSIGN_OR_RETURN(const tls::Credential authority, tls::AuthorityOf(root_key));
   const auto with_authority = [&](ClusterRecord& record) {
@@ -110,8 +112,14 @@ absl::Status SetUpOnVolumes(KubernetesClient& api, const SetUpOptions& options,
       const boost::json::object storage_class,
       PlanVolumeClass(api, name, options.volumes.storage_class, present.MayHoldData()));
   const boost::json::value* const expands = storage_class.if_contains("allowVolumeExpansion");
-  OPENEFS_RETURN_IF_ERROR(
-      CheckBlockVolumes(name, options.volumes, present, expands != nullptr && *expands == true));
+  const bool can_expand = expands != nullptr && *expands == true;
+  if (!can_expand && !present.MayHoldData()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("volumes.storageClass: ", options.volumes.storage_class,
+                     " lacks allowVolumeExpansion, which full and replaced volumes need. Set it "
+                     "there, or choose another class"));
+  }
+  OPENEFS_RETURN_IF_ERROR(CheckBlockVolumes(name, options.volumes, present, can_expand));
   const auto record_pods = [&](ClusterRecord& record) {
     record.zones.clear();
     for (size_t nth = 0; nth < options.volumes.pods; ++nth)

@@ -1,5 +1,6 @@
 #include "cli/kubernetes/volume_class.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -10,6 +11,10 @@ namespace openefs::cli {
 namespace {
 
 constexpr char kStorageClasses[] = "/apis/storage.k8s.io/v1/storageclasses";
+// Parts of their names.
+constexpr const char* kNodeLocalProvisioners[] = {
+    "no-provisioner",   "local-path",           "hostpath",          "topolvm", "directpv",
+    "openebs.io/local", "local.csi.openebs.io", "zfs.csi.openebs.io"};
 
 std::string StorageClassPath(const std::string& name) {
   return absl::StrCat(kStorageClasses, "/", name);
@@ -26,7 +31,8 @@ absl::Status RefuseClass(const std::string& why) {
 absl::Status CheckProvisioner(const std::string& source, const std::string& provisioner) {
   if (absl::StrContains(provisioner, "openefs"))
     return RefuseClass(source + " is served by openefs. Choose a class of block volumes");
-  if (provisioner == "kubernetes.io/no-provisioner" || provisioner == "rancher.io/local-path") {
+  const auto is_in_name = [&](const char* part) { return absl::StrContains(provisioner, part); };
+  if (std::ranges::any_of(kNodeLocalProvisioners, is_in_name)) {
     return RefuseClass(source +
                        " has volumes that are tied to their nodes. Use `nodes` and `disks` there");
   }

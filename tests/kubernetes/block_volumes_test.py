@@ -10,7 +10,7 @@ import boto3
 
 from control_plane import HUB, KUBE, ROOT, api, checked, run, wait_for
 from manual_case import UPGRADE, WORKERS, ManualCase, client
-from simulated_volumes import directory_of
+from simulated_volumes import DRIVER, directory_of
 from terminal import Terminal, blocks_of
 
 sys.path.append(str(ROOT / "tests/backup"))
@@ -147,32 +147,91 @@ class OnePod(VolumeCase):
     def damage_a_store(self):
         self.await_mirror()
         self.nodes.cut_power("openefs-0")
-        (self.nodes.pod("openefs-0").volumes["state"] / "metadata/group-1/CURRENT").write_text("damaged")
+        current, = self.nodes.pod("openefs-0").volumes["state"].glob("metadata/group-1/*/CURRENT")
+        current.write_text("damaged")
         self.nodes.restore_power("openefs-0")
         self.await_status("has replaced a store")
         self.check("a damaged store is replaced, and removed as status advises")
 
-    def test_the_cluster_is_lost(self):
-        self.scratch = self.terminal.home
-        bucket = SeaweedFs(self, HUB)
-        boto3.client("s3", "us-east-1", endpoint_url=bucket.endpoint, verify=bucket.certificate, aws_access_key_id="test",
-                     aws_secret_access_key="secret").create_bucket(Bucket="backups")
-        names = {"https://s3.example.com": f"{bucket.endpoint} --set-file backups.ca={bucket.certificate}", "VOLUME": "pvc-1"}
+    def test_a_deleted_claim(self):
         self.install_on_volumes(1)
         self.start_writer()
-        self.set_backups_up(names)
-        self.blocks = self.writer()["blocks"]
-        self.paste("Backups", 1, names)
+        self.stop_writer()
+        real = self.claim("data-openefs-0")["spec"]["volumeName"]
+        self.lose_a_volume("data", "openefs-0")
+        self.await_status("empty or different disk")
+        older, later = re.findall(r"^(\S+) .* openefs/data-openefs-0 ", self.paste("A claim of the chart was deleted"), re.M)
+        self.assertEqual(older, real)
+        self.terminal.type("kubectl delete pv " + later)
+        self.install_on_volumes(1)
+        self.await_healthy()
+        self.start_writer()
 
+    def test_values_that_do_not_fit_the_cloud(self):
+        for name, provisioner, reason in ("fixed", DRIVER, "lacks allowVolumeExpansion"), ("lvm", "topolvm.io", "tied to their nodes"):
+            api("POST", "/apis/storage.k8s.io/v1/storageclasses", {"metadata": {"name": name}, "provisioner": provisioner})
+            self.assertIn("INSTALLATION FAILED", self.paste("On block volumes", names={"do-block-storage": name}, check=False))
+            self.assertIn(reason, self.nodes.pod("openefs-set-up").log("set-up"))
+            self.terminal.type("helm uninstall openefs -n openefs --no-hooks")
+        self.nodes.remove("worker3")
+        self.install_on_volumes(1)
+        self.assert_refused("--reuse-values --set volumes.pods=3", "there are 2 for them")
+        other_zone, = set(self.nodes.names) - {self.node_of("openefs-0")}
+        self.terminal.type(f"kubectl label node {other_zone} pool=new")
+        self.assert_refused("--reuse-values --set nodeSelector.pool=new --timeout 10s", "openefs-check-start")
+
+    def test_the_cluster_is_lost(self):
+        self.install_on_volumes(1)
+        self.back_up()
         self.lose_everything()
         lost, self.terminal = self.terminal, Terminal()
         for name in "recovery-key", "credentials":
             shutil.copy(lost.home / name, self.terminal.home)
         self.add_nodes("new1")
-        self.paste("The Kubernetes cluster is lost", names=names)
+        self.terminal.type("kubectl create namespace shop")
+        self.restore()
+
+        self.paste("Saving the root key")
+        self.stop_writer()
+        self.terminal.type("helm uninstall openefs -n openefs; kubectl delete namespace openefs")
+        self.paste("Reinstalling")
+        self.terminal.type("kubectl -n openefs create secret generic openefs-bucket-key --from-file credentials")
+        self.paste("On block volumes", names={"200Gi": "2Gi --set backups.store=s3://backups/prod2"}, check=False)
+        self.assertIn("a new key would not open the backups", self.nodes.pod("openefs-set-up").log("set-up"))
+
+    def test_it_starts_again_from_backups(self):
+        """First from the only disk of a node that is lost, which is also the move to block volumes."""
+        self.install_on_disks(nodes=[{"name": "worker2"}], disks=["/mnt/disk1"])
+        self.back_up()
+        self.driver = None
+        self.nodes.remove("worker2")
+        self.paste("Starting again from backups")
+        self.terminal.type("kubectl create namespace shop")
+        self.restore()
+
+        self.stop_writer()
+        self.openefs("backup create " + self.volume)
+        self.lose_a_volume("data", "openefs-0")
+        self.await_status("empty or different disk")
+        self.paste("Starting again from backups")
+        self.terminal.type("kubectl -n shop delete pvc data; kubectl delete pv shop-data")
+        self.restore({"prod2": "prod3", "attach=s3://backups/prod": "attach=s3://backups/prod2"})
+
+    def back_up(self):
+        self.scratch = self.terminal.home
+        bucket = SeaweedFs(self, HUB)
+        boto3.client("s3", "us-east-1", endpoint_url=bucket.endpoint, verify=bucket.certificate, aws_access_key_id="test",
+                     aws_secret_access_key="secret").create_bucket(Bucket="backups")
+        self.names = {"https://s3.example.com": f"{bucket.endpoint} --set-file backups.ca={bucket.certificate}", "VOLUME": "pvc-1"}
+        self.start_writer()
+        self.set_backups_up(self.names)
+        self.blocks = self.writer()["blocks"]
+        self.paste("Backups", 1, self.names)
+
+    def restore(self, stores={}):
+        self.paste("The Kubernetes cluster is lost", names=stores | self.names)
         point = wait_for(lambda: re.search(r"^(\S+) .* shop/data", self.openefs("backup list"), re.M), "the store is attached")[1]
         restored = re.search(r"to (fs-\w+):/", self.paste("Restoring a claim from a backup", names={"$POINT": point}))[1]
-        self.terminal.type("kubectl create namespace shop")
         self.paste("Static volumes", names={"$FS": restored})
         self.terminal.type("kubectl -n shop wait --for=jsonpath='{.status.phase}'=Bound pvc/data")
         self.volume = api("GET", "/api/v1/persistentvolumes/shop-data")["spec"]["csi"]["volumeHandle"]

@@ -181,6 +181,7 @@ class OnePod(DiskCase):
             ("csi.staticFileSystems={fs-02}", "lacks fs-01, which the volume shop-data uses"),
             ("csi.enabled=false", "stop shop/user first"),
             ("csi.node.nodeSelector.has=nfs", "stop shop/user first"),
+            ("csi.node.kubeletDir=/var/lib/other", "stop shop/user first"),
             ("storageClasses.openefs.reclaimPolicy=Retain", "kubectl delete storageclass openefs"),
             ("config.frontend.read_cache_bytes=much", "config.frontend is wrong"),
             ("disks=null,csi.clusterName=kubernetes,external.api={https://a},external.frontEnds={a},external.ca=-----BEGIN CERTIFICATE-----",

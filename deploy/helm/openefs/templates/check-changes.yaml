@@ -31,6 +31,18 @@ them. The set-up job guards the data, also where the chart is rendered without a
 {{- fail (print "external is missing, but this release uses an openefs outside Kubernetes. " $keep) }}
 {{- end }}
 
+{{- /* Growth cannot be undone, and a pod without a node would block every drain. */}}
+{{- if and $storage (include "openefs.hasVolumes" .) (lt (int $storage.spec.replicas) (include "openefs.pods" . | int)) }}
+{{- $selector := include "openefs.nodeSelector" . | fromJson }}
+{{- $usable := 0 }}
+{{- range (lookup "v1" "Node" "" "").items }}
+{{- if eq (toJson .metadata.labels) (mergeOverwrite (deepCopy .metadata.labels) $selector | toJson) }}{{ $usable = add1 $usable }}{{ end }}
+{{- end }}
+{{- if lt $usable 3 }}
+{{- fail (print "volumes.pods: three pods need three nodes, and there are " $usable " for them. Add nodes first") }}
+{{- end }}
+{{- end }}
+
 {{- /* By value: what it is, and what it would be. */}}
 {{- $lasting := dict }}
 {{- if $storage }}

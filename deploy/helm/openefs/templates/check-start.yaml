@@ -35,7 +35,15 @@ spec:
       priorityClassName: {{ quote .Values.priorityClassName }}
       restartPolicy: Never
       nodeSelector: {{ include "openefs.nodeSelector" . }}
-      {{- if not (include "openefs.hasVolumes" .) }}
+      {{- if include "openefs.hasVolumes" . }}
+      {{- with dig "spec" "volumeName" "" (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (print "data-" $name "-0")) }}
+      {{- with dig "spec" "nodeAffinity" "required" "" (lookup "v1" "PersistentVolume" "" .) }}
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution: {{ toJson . }}
+      {{- end }}
+      {{- end }}
+      {{- else }}
       affinity:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:

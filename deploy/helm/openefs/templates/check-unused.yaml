@@ -14,7 +14,9 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- if or $leaving (not $.Values.csi.enabled) }}
+{{- $leavesAll := or (not $.Values.csi.enabled) (ne (include "openefs.flagOf" (list $present "--kubelet-dir")) $.Values.csi.node.kubeletDir) }}
+{{- if $leavesAll }}{{ $leaving = list }}{{ end }}
+{{- if or $leaving $leavesAll }}
 {{- $args := prepend $leaving (print "--driver-name=" (include "openefs.flagOf" (list $present "--driver-name"))) }}
 {{- include "openefs.hook" (dict "root" $ "component" "check-nodes" "command" "check-unused" "hook" "pre-upgrade" "args" $args "clusterRules" $rules) }}
 {{- end }}
