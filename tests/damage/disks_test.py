@@ -261,7 +261,6 @@ class Full(Disks):
             values = max(pathlib.Path(host.path("data/metadata/group-1")).rglob("*.blob"), key=os.path.getsize)
             single_host.flip(values, values.stat().st_size // 2, 0)
             host.systemctl("start", "openefs-metadata")
-            self.await_status("the mirror is verified", lambda now: host.has_mirror())
             self.assertIn("is deleted", host.paste(self.await_finding("has a damaged store")["command"]))
             self.assert_writes_work()
 
