@@ -7,8 +7,7 @@
 //   counted    the last request of an owner. Those are many and may be steps, which pass entries
 //              that are under way, so they must not take the rows of others.
 //   resent     like the first two, for the first requests of a connection. A front-end that was
-//   paused
-//              or cut off delivers its copies of them any number of requests later.
+//              paused or cut off delivers its copies of them any number of requests later.
 #pragma once
 
 #include <cstdint>
