@@ -46,6 +46,9 @@ constexpr int64_t kLastedMs = 5'000;
 constexpr int64_t kRefusalHoldsMs = 3 * kLastPauseMs;
 // Revocation is permanent, and the handshakes of a whole host would keep its former peers busy.
 constexpr int64_t kRevokedPauseMs = 60'000;
+// The pause doubles up to this while another node answers at the address. It has probably replaced
+// the peer, and handshakes with every channel of the cluster would starve it.
+constexpr int64_t kLastOtherNodePauseMs = 16'000;
 
 // Half as long to as long: peers that lost each other at once do not come back at once.
 int64_t Jittered(int64_t pause_ms) {
@@ -114,9 +117,11 @@ class ChannelCore final : public StreamOwner,
  private:
   enum class State { kConnecting, kUp, kDown, kClosed };  // kConnecting: for the first time
 
+  // gRPC dials again and again for as long as a stub lives, but not before its first call.
   void RenewStub() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     stub_.emplace(MakeGrpcChannel(
-        target_, peer_, [met_ms = met_ms_] { *met_ms = SystemClock::Get()->MonotonicMs(); }));
+        target_, peer_, [met_ms = met_ms_] { *met_ms = SystemClock::Get()->MonotonicMs(); },
+        [weak = weak_from_this()] { Later(weak, 0, &ChannelCore::OnOtherNode); }));
   }
   void FollowAddress() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void FollowAddressAgain();
@@ -129,7 +134,11 @@ class ChannelCore final : public StreamOwner,
   absl::Status Transmit(Frame request, int64_t timeout_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void StartStream();
   void GiveUpFirstConnect();
-  void Later(int64_t delay_ms, void (ChannelCore::*step)());
+  void OnOtherNode();
+  void Later(int64_t delay_ms, void (ChannelCore::*step)()) {
+    Later(weak_from_this(), delay_ms, step);
+  }
+  static void Later(std::weak_ptr<ChannelCore> weak, int64_t delay_ms, void (ChannelCore::*step)());
 
   // Constant.
   // When a handshake has last ended that no stream followed; 0: none has.
@@ -151,6 +160,7 @@ class ChannelCore final : public StreamOwner,
   bool follows_again_ ABSL_GUARDED_BY(mu_) = false;             // its timer is set
   State state_ ABSL_GUARDED_BY(mu_) = State::kConnecting;
   bool peer_is_revoked_ ABSL_GUARDED_BY(mu_) = false;  // the channel stays down
+  bool met_other_node_ ABSL_GUARDED_BY(mu_) = false;   // for the current stream
   std::shared_ptr<Stream> stream_ ABSL_GUARDED_BY(mu_);
   // Calls that wait for the first connection, each with its timeout.
   std::vector<std::pair<Frame, int64_t>> early_ ABSL_GUARDED_BY(mu_);
@@ -160,8 +170,9 @@ class ChannelCore final : public StreamOwner,
   int64_t pause_ms_ ABSL_GUARDED_BY(mu_) = kFirstPauseMs;
 };
 
-void ChannelCore::Later(int64_t delay_ms, void (ChannelCore::*step)()) {
-  Timers::Get().RunAfter(delay_ms, [weak = weak_from_this(), step] {
+void ChannelCore::Later(std::weak_ptr<ChannelCore> weak, int64_t delay_ms,
+                        void (ChannelCore::*step)()) {
+  Timers::Get().RunAfter(delay_ms, [weak = std::move(weak), step] {
     if (const auto core = weak.lock()) ((*core).*step)();
   });
 }
@@ -199,9 +210,11 @@ void ChannelCore::Retarget(std::string target) {
   if (target == target_) return;
   const bool is_first = !stub_.has_value();
   target_ = std::move(target);
+  met_other_node_ = false;
   RenewStub();
   if (!IsStreamPath(path_)) return ComeUp();
   if (stream_ != nullptr) stream_->Cancel();  // the next one uses the new stub
+  if (!is_first && pause_ms_ > kLastPauseMs) Later(0, &ChannelCore::StartStream);
   if (!is_first) return;
   OpenStream();
   Later(kFirstConnectMs, &ChannelCore::GiveUpFirstConnect);
@@ -209,7 +222,7 @@ void ChannelCore::Retarget(std::string target) {
 
 void ChannelCore::StartStream() {
   MutexLock lock(mu_);
-  if (state_ != State::kClosed && !peer_is_revoked_) OpenStream();
+  if (state_ != State::kClosed && !peer_is_revoked_ && stream_ == nullptr) OpenStream();
 }
 
 // Under the lock, so that no event of the stream comes before stream_ is set.
@@ -306,8 +319,17 @@ void ChannelCore::OnRevocation() {
     if (stream_ != nullptr) stream_->Cancel();
     calls_->FailAll(WhyDown());
     unary_->CancelAll();
+    if (stub_.has_value()) RenewStub();
   }
   calls_->RunReady();
+}
+
+// A stream waits through failed handshakes, so it is ended for the pause.
+void ChannelCore::OnOtherNode() {
+  MutexLock lock(mu_);
+  if (stream_ == nullptr || state_ == State::kUp) return;
+  met_other_node_ = true;
+  stream_->Cancel();
 }
 
 void ChannelCore::OnUp() {
@@ -361,6 +383,12 @@ void ChannelCore::OnEnded(Stream&, const grpc::Status& status) {
     refused_until_ms_ += kRevokedPauseMs;
     return Later(Jittered(kRevokedPauseMs), &ChannelCore::StartStream);
   }
+  if (std::exchange(met_other_node_, false)) {
+    RenewStub();
+    pause_ms_ = std::clamp(pause_ms_ * 2, 2 * kLastPauseMs, kLastOtherNodePauseMs);
+    return Later(Jittered(pause_ms_), &ChannelCore::StartStream);
+  }
+  pause_ms_ = std::min(pause_ms_, kLastPauseMs);
   Later(Jittered(pause_ms_), &ChannelCore::StartStream);
   pause_ms_ = std::min(pause_ms_ * 2, kLastPauseMs);
 }

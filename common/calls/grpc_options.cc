@@ -85,7 +85,8 @@ std::string GrpcTarget(const std::vector<std::string>& hosts, const std::string&
 }
 
 std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address, const ExpectedPeer& peer,
-                                               std::function<void()> on_met) {
+                                               std::function<void()> on_met,
+                                               std::function<void()> on_other) {
   Prepare();
   grpc::ChannelArguments args;
   args.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
@@ -107,9 +108,9 @@ std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address, const
   args.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // a channel's pauses are its own
   return grpc::CreateCustomChannel(
       address,
-      peer.security == nullptr
-          ? grpc::InsecureChannelCredentials()
-          : peer.security->ForChannel(address, peer.role, peer.node_id, std::move(on_met)),
+      peer.security == nullptr ? grpc::InsecureChannelCredentials()
+                               : peer.security->ForChannel(address, peer.role, peer.node_id,
+                                                           std::move(on_met), std::move(on_other)),
       args);
 }
 

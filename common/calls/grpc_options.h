@@ -16,10 +16,11 @@ namespace openefs::calls {
 // What gRPC takes for these numeric addresses, which it tries in turn.
 std::string GrpcTarget(const std::vector<std::string>& hosts, const std::string& port);
 
-// `on_met`: as Security::ForChannel takes it.
+// `on_met` and `on_other`: as Security::ForChannel takes them.
 std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address,
                                                const ExpectedPeer& peer = {},
-                                               std::function<void()> on_met = {});
+                                               std::function<void()> on_met = {},
+                                               std::function<void()> on_other = {});
 void ConfigureServer(grpc::ServerBuilder& builder);
 
 }  // namespace openefs::calls

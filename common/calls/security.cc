@@ -137,12 +137,13 @@ std::string Joined(const std::vector<grpc::string_ref>& texts) {
 class ServerCheck final : public grpc::experimental::ExternalCertificateVerifier {
  public:
   ServerCheck(std::shared_ptr<const Judge> judge, std::string address, Role role, NodeId node,
-              std::function<void()> on_met)
+              std::function<void()> on_met, std::function<void()> on_other)
       : judge_(std::move(judge)),
         address_(std::move(address)),
         role_(role),
         node_(node),
-        on_met_(std::move(on_met)) {}
+        on_met_(std::move(on_met)),
+        on_other_(std::move(on_other)) {}
 
   bool Verify(grpc::experimental::TlsCustomVerificationCheckRequest* request,
               std::function<void(grpc::Status)>, grpc::Status* result) override {
@@ -160,6 +161,7 @@ class ServerCheck final : public grpc::experimental::ExternalCertificateVerifier
     const absl::StatusOr<tls::Identity> identity = judge_->Check(chain, PeerEnd::kServer);
     if (!identity.ok()) return absl::StrCat("the server's ", identity.status().message());
     if (identity->role == role_ && (node_ == 0 || identity->node_id == node_)) return "";
+    if (on_other_) on_other_();
     const tls::Identity expected{.az = "any zone", .role = role_, .node_id = node_};
     return absl::StrCat("there is ", tls::Describe(*identity), ", not ", tls::Describe(expected));
   }
@@ -169,6 +171,7 @@ class ServerCheck final : public grpc::experimental::ExternalCertificateVerifier
   const Role role_;
   const NodeId node_;
   const std::function<void()> on_met_;
+  const std::function<void()> on_other_;
 };
 
 // What gRPC asks after the handshake with a client, before it reads a byte of HTTP/2.
@@ -194,7 +197,7 @@ class ClientCheck final : public grpc::experimental::ExternalCertificateVerifier
 std::shared_ptr<grpc::ChannelCredentials> MakeChannelCredentials(
     std::shared_ptr<grpc::experimental::CertificateProviderInterface> provider, bool shows_own,
     std::shared_ptr<const Judge> judge, const std::string& address, Role role, NodeId node,
-    std::function<void()> on_met) {
+    std::function<void()> on_met, std::function<void()> on_other) {
   grpc::experimental::TlsChannelCredentialsOptions options;
   options.set_certificate_provider(std::move(provider));
   options.watch_root_certs();  // which gRPC wants, though the judge decides
@@ -207,7 +210,7 @@ std::shared_ptr<grpc::ChannelCredentials> MakeChannelCredentials(
   options.set_check_call_host(false);
   options.set_certificate_verifier(
       grpc::experimental::ExternalCertificateVerifier::Create<ServerCheck>(
-          std::move(judge), address, role, node, std::move(on_met)));
+          std::move(judge), address, role, node, std::move(on_met), std::move(on_other)));
   return grpc::experimental::TlsCredentials(options);
 }
 
@@ -293,10 +296,10 @@ class MemberSecurity final : public Security {
   }
 
   std::shared_ptr<grpc::ChannelCredentials> ForChannel(
-      const std::string& address, Role role, NodeId node,
-      std::function<void()> on_met) const override {
+      const std::string& address, Role role, NodeId node, std::function<void()> on_met,
+      std::function<void()> on_other) const override {
     return MakeChannelCredentials(provider_, /*shows_own=*/true, judge_, address, role, node,
-                                  std::move(on_met));
+                                  std::move(on_met), std::move(on_other));
   }
 
  private:
@@ -395,8 +398,8 @@ class NewHostSecurity final : public Security {
     return {stream.peer(), std::string("cluster is unknown here")};
   }
   std::shared_ptr<grpc::ChannelCredentials> ForChannel(
-      const std::string& address, Role role, NodeId node,
-      std::function<void()> on_met) const override {
+      const std::string& address, Role role, NodeId node, std::function<void()> on_met,
+      std::function<void()> on_other) const override {
     // gRPC does not begin without authorities. The judge asks for another one.
     const absl::StatusOr<tls::Credential> unused = tls::MakeAuthority("unused");
     OPENEFS_CHECK(unused.ok());
@@ -405,7 +408,8 @@ class NewHostSecurity final : public Security {
     return MakeChannelCredentials(
         std::make_shared<grpc::experimental::StaticDataCertificateProvider>(unused->certificate,
                                                                             own),
-        /*shows_own=*/!own.empty(), judge_, address, role, node, std::move(on_met));
+        /*shows_own=*/!own.empty(), judge_, address, role, node, std::move(on_met),
+        std::move(on_other));
   }
 
  private:

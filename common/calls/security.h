@@ -48,9 +48,11 @@ class Security {
   virtual std::shared_ptr<grpc::ServerCredentials> ForServer() const = 0;
   virtual PeerRights RightsOf(const grpc::ServerContextBase& stream) const = 0;
   // Speaks to nobody at `address` but this role and node (0: any). `on_met`, unless empty, is
-  // called on any thread after each handshake with that one.
+  // called on any thread after each handshake with that one, and `on_other` after each with
+  // another node of the cluster.
   virtual std::shared_ptr<grpc::ChannelCredentials> ForChannel(
-      const std::string& address, Role role, NodeId node, std::function<void()> on_met) const = 0;
+      const std::string& address, Role role, NodeId node, std::function<void()> on_met,
+      std::function<void()> on_other = {}) const = 0;
 };
 using SecurityPtr = std::shared_ptr<const Security>;
 

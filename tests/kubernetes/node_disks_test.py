@@ -172,7 +172,6 @@ class OnePod(DiskCase):
         self.use_static_volume("fs-01")
         for value, reason in [
             ("hostPath=/other", "Keep hostPath"),
-            ("disks=null,volumes.storageClass=do-block-storage,volumes.data=2Gi", "keeps its data in its nodes' directories"),
             ("region=eu-west-1", "region: is us-east-1"),
             ("rootKey.secretName=other", "rootKey.secretName: is openefs-root-key"),
             ("csi.clusterName=other", "csi.clusterName: is kubernetes"),
@@ -184,10 +183,16 @@ class OnePod(DiskCase):
             ("csi.node.kubeletDir=/var/lib/other", "stop shop/user first"),
             ("storageClasses.openefs.reclaimPolicy=Retain", "kubectl delete storageclass openefs"),
             ("config.frontend.read_cache_bytes=much", "config.frontend is wrong"),
-            ("disks=null,csi.clusterName=kubernetes,external.api={https://a},external.frontEnds={a},external.ca=-----BEGIN CERTIFICATE-----",
+        ]:
+            with self.subTest(value):
+                self.assert_refused(f"--reuse-values --set '{value}'", reason)
+        for value, reason in [
+            ("volumes.storageClass=do-block-storage,volumes.data=2Gi", "keeps its data in its nodes' directories"),
+            ("csi.clusterName=kubernetes,external.api={https://a},external.frontEnds={a},external.ca=-----BEGIN CERTIFICATE-----",
              "stores its own data"),
         ]:
-            self.assert_refused(f"--reuse-values --set '{value}'", reason)
+            with self.subTest(value):
+                self.assert_refused(f"--reuse-values --set-json 'disks=[]' --set '{value}'", reason)
         for value in "disks={/mnt/disk1,/mnt/disk2,/mnt/typo}", "nodeSelector.pool=none":
             self.assert_refused(f"--reuse-values --set '{value}' --timeout 10s", "openefs-check-start")
         self.check("harmful values are refused")

@@ -384,6 +384,24 @@ TEST_CASE(
   CHECK(IsRevokedCertificate(heard) == is_revoked);
 }
 
+TEST_CASE("a node that has taken another one's address is spared the handshakes", "[hosts]") {
+  const Credential authority = NewAuthority();
+  const Member server_files(authority, kServer);
+  const Member caller_files(authority, {kTestCluster, "az-a", Role::kFrontend, 1});
+  const SecurityPtr calling = caller_files.Load();
+  const std::unique_ptr<Server> server = Serve(server_files.Load());
+  const metrics::Counter& handshakes = metrics::GetCounter(
+      "openefs_peer_refused_total", "RPCs and connections refused because of the peer's identity",
+      {{"why", "server"}});
+  const uint64_t before = handshakes.Value();
+  const auto channel = MakeChannel(AddressOf(*server), nullptr, {calling, Role::kMetadata, 1});
+  Await([&] { return handshakes.Value() > before; });
+  SECTION("while the former node is a member") {}
+  SECTION("once it is revoked") { calling->revocations().Add({{Role::kMetadata, 1}}); }
+  std::this_thread::sleep_for(std::chrono::milliseconds(2'500));
+  CHECK(handshakes.Value() - before <= 3);
+}
+
 TEST_CASE("a revoked peer loses its open connection and gets no new one", "[hosts]") {
   const Credential authority = NewAuthority();
   const Member server_files(authority, kServer);
