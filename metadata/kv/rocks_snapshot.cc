@@ -1,7 +1,10 @@
 #include "metadata/kv/rocks_snapshot.h"
 
 #include <rocksdb/db.h>
+#include <rocksdb/perf_context.h>
 
+#include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -17,6 +20,11 @@ namespace {
 constexpr size_t kMaxSpareCursors = 8;
 // Deleted rows that a scan passes at once on a thread that must not block: some 0.1 ms.
 constexpr uint64_t kMostSkippedRows = 512;
+// Passing so many deleted rows costs more than the seek that jumps over them.
+constexpr uint64_t kRowsWorthJumping = 64;
+
+// Counts for the calling thread.
+uint64_t DeletedRowsPassed() { return rocksdb::get_perf_context()->internal_delete_skipped_count; }
 
 rocksdb::Slice ToSlice(absl::string_view bytes) { return {bytes.data(), bytes.size()}; }
 absl::string_view ToView(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
@@ -47,7 +55,9 @@ class RocksCursor {
   void Seek(absl::string_view begin, absl::string_view end) {
     end_.assign(end.data(), end.size());
     end_slice_ = end_;
+    const uint64_t before = DeletedRowsPassed();
     it_->Seek(ToSlice(begin));
+    passed_deleted_ = DeletedRowsPassed() - before;
   }
   // Within a block of a table the end of an earlier scan may be what RocksDB goes by.
   bool Valid() const { return it_->Valid() && it_->key().compare(end_slice_) < 0; }
@@ -55,8 +65,14 @@ class RocksCursor {
   rocksdb::Status status() const { return it_->status(); }
   absl::string_view Key() const { return ToView(it_->key()); }
   absl::string_view Value() const { return ToView(it_->value()); }
-  void Next() { it_->Next(); }
+  void Next() {
+    const uint64_t before = DeletedRowsPassed();
+    it_->Next();
+    passed_deleted_ = DeletedRowsPassed() - before;
+  }
   const std::string& end() const { return end_; }
+  // By the last Seek or Next.
+  uint64_t passed_deleted() const { return passed_deleted_; }
 
   const rocksdb::SequenceNumber sequence;
   const bool in_memory;
@@ -65,6 +81,7 @@ class RocksCursor {
  private:
   std::string end_;
   rocksdb::Slice end_slice_;
+  uint64_t passed_deleted_ = 0;
   std::unique_ptr<rocksdb::Iterator> it_;
 };
 
@@ -73,8 +90,12 @@ namespace {
 class RocksSnapshot final : public KvSnapshot {
  public:
   RocksSnapshot(std::shared_ptr<rocksdb::DB> db, SpareCursors* cursors,
-                const ReadErrorHook* on_error)
-      : db_(std::move(db)), cursors_(cursors), on_error_(on_error), snapshot_(db_->GetSnapshot()) {}
+                const ReadErrorHook* on_error, EmptyRanges* empty)
+      : db_(std::move(db)),
+        cursors_(cursors),
+        on_error_(on_error),
+        empty_(empty),
+        snapshot_(db_->GetSnapshot()) {}
   ~RocksSnapshot() override { db_->ReleaseSnapshot(snapshot_); }
 
   bool Get(absl::string_view key, std::string* value) const override {
@@ -103,27 +124,58 @@ class RocksSnapshot final : public KvSnapshot {
     OPENEFS_CHECK(!"the metadata store can be read");
   }
 
+  // The cursor goes through the stretches between the ranges that are known to be empty.
   class Iterator final : public KvIterator {
    public:
-    Iterator(const RocksSnapshot& of, absl::string_view begin, absl::string_view end) : of_(of) {
-      Seek(begin, end);
+    Iterator(const RocksSnapshot& of, absl::string_view begin, absl::string_view end)
+        : of_(of), end_(end), from_(begin) {
+      Enter(from_);
+      Settle();
     }
     ~Iterator() override {
       if (cursor_ != nullptr) of_.cursors_->GiveBack(std::move(cursor_));
     }
 
-    bool Valid() const override { return cursor_->Valid(); }
+    bool Valid() const override { return cursor_ != nullptr && cursor_->Valid(); }
     absl::string_view Key() const override { return cursor_->Key(); }
     absl::string_view Value() const override { return cursor_->Value(); }
     void Next() override {
-      if (cursor_->in_memory) passed_.assign(Key().data(), Key().size());
+      from_.assign(Key().data(), Key().size()).push_back('\0');
       cursor_->Next();
-      if (cursor_->HasFailed()) GoOnWithDisk(passed_ + '\0');
+      if (cursor_->HasFailed()) GoOnWithDisk(from_);
+      passed_deleted_ = cursor_->passed_deleted();
+      Settle();
     }
 
    private:
+    uint64_t sequence() const { return of_.snapshot_->GetSequenceNumber(); }
+
+    // Puts the cursor on the stretch from `begin` to the next empty range, if there is any.
+    void Enter(absl::string_view begin) {
+      next_empty_ =
+          of_.empty_ == nullptr ? std::nullopt : of_.empty_->Find(begin, end_, sequence());
+      const absl::string_view end = next_empty_.has_value() ? next_empty_->begin : end_;
+      if (begin >= end) return;
+      Seek(begin, end);
+      passed_deleted_ += cursor_->passed_deleted();
+    }
+
+    // Goes on to the next row beyond empty ranges, and notes what it has passed since `from_`.
+    void Settle() {
+      bool has_jumped = false;
+      while (next_empty_.has_value() && !Valid()) {
+        has_jumped = true;
+        const std::string behind = std::move(next_empty_->end);
+        next_empty_.reset();
+        if (behind < end_) Enter(behind);
+      }
+      if (of_.empty_ == nullptr || passed_deleted_ < (has_jumped ? 1 : kRowsWorthJumping)) return;
+      of_.empty_->Note({from_, Valid() ? std::string(Key()) : end_}, sequence());
+    }
+
     void Seek(absl::string_view begin, absl::string_view end) {
-      cursor_ = of_.cursors_->Take(of_.db_.get(), of_.snapshot_, Fiber::MustNotBlock());
+      if (cursor_ == nullptr)
+        cursor_ = of_.cursors_->Take(of_.db_.get(), of_.snapshot_, Fiber::MustNotBlock());
       cursor_->Seek(begin, end);
       if (cursor_->HasFailed()) GoOnWithDisk(begin);
     }
@@ -136,13 +188,17 @@ class RocksSnapshot final : public KvSnapshot {
     }
 
     const RocksSnapshot& of_;
-    std::unique_ptr<RocksCursor> cursor_;
-    std::string passed_;  // the last key, while the cursor is in memory
+    const std::string end_;
+    std::string from_;             // the first key after the last row
+    uint64_t passed_deleted_ = 0;  // since then
+    std::optional<EmptyRanges::Range> next_empty_;
+    std::unique_ptr<RocksCursor> cursor_;  // null: no stretch had to be read yet
   };
 
   const std::shared_ptr<rocksdb::DB> db_;
   SpareCursors* const cursors_;
   const ReadErrorHook* const on_error_;
+  EmptyRanges* const empty_;  // may be null
   const rocksdb::Snapshot* const snapshot_;
 };
 
@@ -186,9 +242,9 @@ void SpareCursors::Clear() {
 }
 
 std::unique_ptr<KvSnapshot> MakeRocksSnapshot(std::shared_ptr<rocksdb::DB> db,
-                                              SpareCursors* cursors,
-                                              const ReadErrorHook* on_error) {
-  return std::make_unique<RocksSnapshot>(std::move(db), cursors, on_error);
+                                              SpareCursors* cursors, const ReadErrorHook* on_error,
+                                              EmptyRanges* empty) {
+  return std::make_unique<RocksSnapshot>(std::move(db), cursors, on_error, empty);
 }
 
 }  // namespace openefs::metadata

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/mutex.h"
+#include "metadata/kv/empty_ranges.h"
 #include "metadata/kv/kv.h"
 
 namespace openefs::metadata {
@@ -44,9 +45,10 @@ class SpareCursors final : public rocksdb::EventListener {
 // Hears of a read that failed. The process stops when it returns.
 using ReadErrorHook = std::function<void(const rocksdb::Status&)>;
 
-// `cursors` and `on_error` live as long as `db`.
+// `cursors`, `on_error` and `empty` live as long as `db`.
 std::unique_ptr<KvSnapshot> MakeRocksSnapshot(std::shared_ptr<rocksdb::DB> db,
                                               SpareCursors* cursors,
-                                              const ReadErrorHook* on_error = nullptr);
+                                              const ReadErrorHook* on_error = nullptr,
+                                              EmptyRanges* empty = nullptr);
 
 }  // namespace openefs::metadata

@@ -7,6 +7,7 @@
 #include <rocksdb/listener.h>
 #include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
+#include <rocksdb/utilities/table_properties_collectors.h>
 #include <rocksdb/write_batch.h>
 
 #include <atomic>
@@ -67,6 +68,10 @@ constexpr uint64_t kWriteBackBytes = uint64_t{512} << 10;
 constexpr uint64_t kMinBlobBytes = uint64_t{2} << 10;
 // Of what is in the oldest blob files: when it is no longer referred to, the rest is written again.
 constexpr double kBlobGarbageShare = 0.5;
+// A table with so many deletions among so many neighbouring rows is compacted at once. The first
+// scan after a start would otherwise pass all of them (empty_ranges.h).
+constexpr size_t kDenseDeletions = 8'192;
+constexpr size_t kDenseDeletionsWindow = 16'384;
 constexpr size_t kVerifyReadAheadBytes = size_t{1} << 20;
 
 std::atomic<bool> compact_deleted_rows{false};
@@ -217,6 +222,8 @@ rocksdb::Options RocksStoreOptions(rocksdb::Env* env) {
   options.blob_cache = SharedBlockCache();
   options.enable_blob_garbage_collection = true;
   options.blob_garbage_collection_force_threshold = kBlobGarbageShare;
+  options.table_properties_collector_factories.push_back(
+      rocksdb::NewCompactOnDeletionCollectorFactory(kDenseDeletionsWindow, kDenseDeletions));
   options.max_open_files = kMaxOpenTables;
   options.bytes_per_sync = kWriteBackBytes;
   options.listeners.push_back(std::make_shared<StopOnBackgroundError>());
@@ -293,7 +300,8 @@ RocksStore::RocksStore(std::string directory, std::unique_ptr<rocksdb::Env> env,
       env_(std::move(env)),
       db_(std::move(db)),
       cursors_(std::move(cursors)),
-      on_read_error_(std::bind_front(MarkIfDamaged, directory_)) {}
+      on_read_error_(std::bind_front(MarkIfDamaged, directory_)),
+      empty_(db_->GetLatestSequenceNumber()) {}
 
 RocksStore::~RocksStore() {
   const auto listeners = db_->GetDBOptions().listeners;
@@ -320,7 +328,10 @@ absl::Status RocksStore::Write(const OrderedChanges& changes) {
   }
   rocksdb::WriteOptions options;
   options.disableWAL = true;  // the Raft log is replayed from the last flush
-  return ToStatus(db_->Write(options, &batch), "write");
+  empty_.BeforeWrite(changes);
+  const rocksdb::Status written = db_->Write(options, &batch);
+  if (written.ok()) empty_.AfterWrite(db_->GetLatestSequenceNumber());
+  return ToStatus(written, "write");
 }
 
 void RocksStore::NoteDroppedBytes(uint64_t bytes) {
@@ -343,7 +354,8 @@ absl::Status RocksStore::Flush() {
 }
 
 std::unique_ptr<KvSnapshot> RocksStore::Snapshot() {
-  return MakeRocksSnapshot({shared_from_this(), db_.get()}, cursors_.get(), &on_read_error_);
+  return MakeRocksSnapshot({shared_from_this(), db_.get()}, cursors_.get(), &on_read_error_,
+                           &empty_);
 }
 
 absl::Status RocksStore::Checkpoint(const std::string& directory) {

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "common/crypto/node_key.h"
+#include "metadata/kv/empty_ranges.h"
 #include "metadata/kv/kv.h"
 #include "metadata/kv/rocks_scrub.h"
 
@@ -83,6 +84,7 @@ class RocksStore : public std::enable_shared_from_this<RocksStore> {
   std::atomic<bool> abandoned_{false};
   const std::shared_ptr<SpareCursors> cursors_;
   const std::function<void(const rocksdb::Status&)> on_read_error_;
+  EmptyRanges empty_;
   RocksScrub scrub_;
 };
 

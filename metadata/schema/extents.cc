@@ -29,10 +29,11 @@ class ExtentScan {
  public:
   ExtentScan(const Transaction& txn, FileSystemId fs, InodeId inode, uint64_t offset)
       : it_(txn.Scan(keys::Extent(fs, inode, offset + 1), PrefixEnd(keys::Extents(fs, inode)))) {}
-  // Ends where no extent can begin before `end`. A view could skip invisible rows for long there.
+  // Ends where no extent can begin before `end`. Deleted rows, and those that a view hides, could
+  // take long to skip there.
   ExtentScan(const Transaction& txn, FileSystemId fs, InodeId inode, uint64_t offset, uint64_t end)
       : it_(txn.Scan(keys::Extent(fs, inode, offset + 1),
-                     keys::Extent(fs, inode, end + kMaxIoBytes))) {}
+                     keys::Extent(fs, inode, end + std::min<uint64_t>(kMaxIoBytes, ~end)))) {}
 
   // One at a time: who has found all it looks for does not pay for a step to the next.
   bool Next(Extent* extent) {
@@ -267,7 +268,7 @@ void AddPiece(Extent part, pb::ReadPlanResult* plan) {
 std::vector<Extent> ReadExtents(const Transaction& txn, FileSystemId fs, InodeId inode,
                                 uint64_t begin, uint64_t end, size_t limit) {
   std::vector<Extent> found;
-  ExtentScan scan(txn, fs, inode, begin);
+  ExtentScan scan(txn, fs, inode, begin, end);
   for (Extent extent; found.size() < limit && scan.Next(&extent) && extent.begin < end;) {
     found.push_back(std::move(extent));
     if (found.back().end >= end) break;  // extents do not overlap

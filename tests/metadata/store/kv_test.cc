@@ -105,10 +105,12 @@ TEST_CASE("a fiber pauses before it passes thousands of deleted rows") {
   for (int i = 0; i < 5'000; ++i) writes.emplace_back("b" + std::to_string(i), std::nullopt);
   REQUIRE(engine->Write(writes).ok());
   const auto snapshot = engine->Snapshot();
-  CHECK(NeedsDisk([&] {
-    CHECK(Contents(snapshot->Scan("a", "z")) == Map{{"a", "1"}, {"c", "2"}});
-  }));
-  CHECK(NeedsDisk([&] { CHECK(Contents(snapshot->Scan("b", "z")) == Map{{"c", "2"}}); }));
+  const std::string begin = GENERATE("a", "b");
+  const auto scan = [&] {
+    CHECK(Contents(snapshot->Scan(begin, "z")) == Range({{"a", "1"}, {"c", "2"}}, begin, "z"));
+  };
+  CHECK(NeedsDisk(scan));
+  CHECK_FALSE(NeedsDisk(scan));  // it jumps over them
 }
 
 // RocksDB opens 16 tables when it starts, and keeps 512 open at most.
