@@ -4,7 +4,7 @@ namespace openefs::calls {
 
 void AcceptedPort::Await(grpc::AsyncGenericService& service, grpc::ServerCompletionQueue* queue,
                          PortKeeper* keeper) {
-  auto* port = new AcceptedPort(keeper);
+  auto* port = new AcceptedPort(queue, keeper);
   port->context_.AsyncNotifyWhenDone(port->Tag(port->over_));
   service.RequestCall(&port->context_, &port->call_, queue, queue, port->Tag(port->arrived_));
 }

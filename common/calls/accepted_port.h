@@ -38,16 +38,20 @@ class AcceptedPort final : public Port, public PolledCall {
 
   void Read(grpc::ByteBuffer* into) override { call_.Read(into, Tag(read_)); }
   void Write(const grpc::ByteBuffer& message) override { call_.Write(message, Tag(written_)); }
+  bool WriteAtOnce(const grpc::ByteBuffer& message) override {
+    return TryAtOnce(queue_, written_, [&](void* tag) { call_.Write(message, tag); });
+  }
   void End(const grpc::Status& status) override { call_.Finish(status, LastTag()); }
   void Cancel() override { context_.TryCancel(); }
 
  private:
-  explicit AcceptedPort(PortKeeper* keeper) : keeper_(keeper) {}
+  AcceptedPort(grpc::CompletionQueue* queue, PortKeeper* keeper) : queue_(queue), keeper_(keeper) {}
 
   void OnArrived(bool ok);
   void TellIfCancelled();
   void OnDone() override;
 
+  grpc::CompletionQueue* const queue_;
   PortKeeper* const keeper_;
   grpc::GenericServerContext context_;
   grpc::GenericServerAsyncReaderWriter call_{&context_};

@@ -25,6 +25,10 @@ class DialedPort final : public Port, public PolledCall {
 
   void Read(grpc::ByteBuffer* into) override { call_->Read(into, Tag(read_)); }
   void Write(const grpc::ByteBuffer& message) override { call_->Write(message, Tag(written_)); }
+  bool WriteAtOnce(const grpc::ByteBuffer& message) override {
+    return TryAtOnce(Poller::OfProcess().queue(), written_,
+                     [&](void* tag) { call_->Write(message, tag); });
+  }
   // A stream that was refused ends by itself. Cancelling it could replace the peer's reason.
   void End(const grpc::Status& status) override {
     if (conditions_left_ == 0 || !status.ok()) context_.TryCancel();

@@ -4,6 +4,11 @@
 #include <atomic>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
+
+namespace grpc {
+class CompletionQueue;
+}  // namespace grpc
 
 namespace openefs::calls {
 
@@ -25,7 +30,12 @@ class PolledCall {
 
   // The tag of an operation that begins now. Any thread.
   void* Tag(Operation& operation);
-  // The same for the operation after which none begins.
+  // Begins an operation that usually ends within `begin`, which gets its tag. True: it has
+  // succeeded so, which wakes no polling thread, and its `then` is not called. The last operation
+  // must not begin meanwhile. After false, the call may have been deleted already.
+  bool TryAtOnce(grpc::CompletionQueue* queue, Operation& operation,
+                 absl::FunctionRef<void(void* tag)> begin);
+  // The tag of the operation after which none begins.
   void* LastTag() { return Tag(last_); }
   // Within a `then`: an operation that has a tag, or the last one, will never begin.
   void GiveUpOperation() { --open_; }

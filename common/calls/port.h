@@ -16,6 +16,8 @@ class Port {
  public:
   virtual void Read(grpc::ByteBuffer* into) = 0;            // then PortUser::OnRead
   virtual void Write(const grpc::ByteBuffer& message) = 0;  // then PortUser::OnWritten
+  // As Write. True: it has succeeded within this call, and OnWritten does not follow.
+  virtual bool WriteAtOnce(const grpc::ByteBuffer& message) = 0;
   // Once, while no write is under way. Nothing is read or written afterwards.
   virtual void End(const grpc::Status& status) = 0;
   // Ends what is under way soon.

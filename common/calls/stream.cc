@@ -138,16 +138,28 @@ void Stream::StepSoon() {
   if (!Turn::Defer(shared_from_this())) Step();
 }
 
+// A thread writes one batch without the poller's help. Further ones end there, so that no thread
+// goes on writing for others.
+void Stream::Step() {
+  const std::shared_ptr<Stream> self = shared_from_this();
+  if (!TakeStep(/*at_once=*/true)) return;
+  {
+    MutexLock lock(mu_);
+    writing_ = false;
+  }
+  TakeStep(/*at_once=*/false);
+}
+
 // Reads start and the end is told under the lock, because no read may start after the end. A write
 // keeps the end away by itself; what is pushed meanwhile goes out together in the next.
-void Stream::Step() {
+bool Stream::TakeStep(bool at_once) {
   BufferList batch;
   Port* port;
   bool drained;
   {
     MutexLock lock(mu_);
     port = port_;
-    if (ended_ || port == nullptr) return;
+    if (ended_ || port == nullptr) return false;
     if (closed_) unsent_.Clear();
     if (up_ && !writing_ && !unsent_.empty()) {
       writing_ = true;
@@ -164,8 +176,11 @@ void Stream::Step() {
       port->End(status_);
     }
   }
-  if (drained) return Close({grpc::StatusCode::UNAVAILABLE, "server is stopping"});
-  if (!batch.empty()) port->Write(ToGrpc(batch));
+  if (drained) Close({grpc::StatusCode::UNAVAILABLE, "server is stopping"});
+  if (batch.empty()) return false;
+  if (at_once) return port->WriteAtOnce(ToGrpc(batch));
+  port->Write(ToGrpc(batch));
+  return false;
 }
 
 void Stream::Close(grpc::Status status) {

@@ -87,6 +87,8 @@ class Stream final : public Origin,
   void OnEnded(const grpc::Status& status) override;
 
  private:
+  // True: it has written a batch `at_once`, and the next step is the caller's.
+  bool TakeStep(bool at_once);
   void Deliver(std::vector<Frame> frames);
   void Serve(Frame frame);
   void ServeRequest(Frame frame);
