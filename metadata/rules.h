@@ -260,6 +260,8 @@ inline constexpr uint32_t kRulesPackedTransfers = 30;
 inline constexpr uint32_t kRulesNotices = 30;
 // A zone's range of mount target addresses can be replaced, or declared as routed.
 inline constexpr uint32_t kRulesChangedSubnets = 30;
+// A file system's record has the time of its last migration, which paces automatic ones.
+inline constexpr uint32_t kRulesTimedMigrations = 30;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesStaleOrphans;

@@ -215,6 +215,8 @@ if(NOT OPENEFS_SANITIZE)
   openefs_cli_test(efs_test 600)
   openefs_cli_test(exports_test 600)
   openefs_cli_test(groups_test 900)
+  long_test("hosts: leaders in the clients' zones" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
+    ${python} ${CMAKE_CURRENT_SOURCE_DIR}/cli/client_zones_test.py $<TARGET_FILE:openefs> -v)
   set(growth_test ${python} ${CMAKE_CURRENT_SOURCE_DIR}/cli/growth_test.py $<TARGET_FILE:openefs> -v)
   system_test("cli: growth_test" ${cluster_slots} 900 ${growth_test} OneHost)
   long_test("hosts: faults of one that grows" ${growth_test} Faults)

@@ -27,7 +27,8 @@ struct SetOptions {
   std::string first_file_system;
   std::string df;
   std::optional<uint32_t> file_systems_per_account;
-  std::optional<uint64_t> pack_after_s;  // 0: never
+  std::optional<uint64_t> pack_after_s;     // 0: never
+  std::optional<uint64_t> migrate_after_s;  // 0: never
 };
 
 absl::Status SetRebuildTime(metadata::MetadataClient& client, uint64_t seconds) {
@@ -83,6 +84,17 @@ absl::Status SetPacking(metadata::MetadataClient& client, uint64_t seconds) {
   return absl::OkStatus();
 }
 
+absl::Status SetMigration(metadata::MetadataClient& client, uint64_t seconds) {
+  OPENEFS_RETURN_IF_ERROR(control::SetMigrateAfter(client, seconds));
+  if (seconds == 0) {
+    std::printf("file systems no longer migrate to their clients' zone\n");
+  } else {
+    std::printf("a file system migrates to its clients' zone after %llu s of work from there\n",
+                static_cast<unsigned long long>(seconds));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status SetDfFigure(metadata::MetadataClient& client, bool is_usable) {
   OPENEFS_RETURN_IF_ERROR(control::SetDfShowsUsableSpace(client, is_usable));
   std::printf("df shows %s\n", is_usable ? "how much still fits on the disks" : "8 EiB, as on EFS");
@@ -90,7 +102,7 @@ absl::Status SetDfFigure(metadata::MetadataClient& client, bool is_usable) {
 }
 
 // A CLI11 transform: a duration becomes its seconds, and "never" becomes 0.
-std::string ParsePackAfter(std::string& text) {
+std::string ParseDurationOrNever(std::string& text) {
   constexpr int64_t kMaxSeconds = 366 * kMinutesInDay * 60;
   if (text == "never") {
     text = "0";
@@ -122,6 +134,9 @@ int RunSet(const SetOptions& options) {
   }
   if (status.ok() && options.pack_after_s) {
     status = SetPacking(*cluster->client, *options.pack_after_s);
+  }
+  if (status.ok() && options.migrate_after_s) {
+    status = SetMigration(*cluster->client, *options.migrate_after_s);
   }
   if (status.ok() && !options.df.empty())
     status = SetDfFigure(*cluster->client, options.df == "usable");
@@ -155,7 +170,12 @@ void AddClusterSetCommand(CLI::App& cluster, int* exit_code) {
   what->add_option("--pack-after", options->pack_after_s,
                    "How long a small file must be unused before it moves from the metadata disks "
                    "into a pack on the data disks: 1h, 1d (the default), 30d, or never")
-      ->transform(CLI::Validator(ParsePackAfter, "DURATION"));
+      ->transform(CLI::Validator(ParseDurationOrNever, "DURATION"));
+  what->add_option(
+          "--migrate-after", options->migrate_after_s,
+          "How long a file system must be busy in another zone than its metadata leader's "
+          "before it migrates to a group that is led there: 5m (the default), 1h, or never")
+      ->transform(CLI::Validator(ParseDurationOrNever, "DURATION"));
   what->add_option("--df", options->df,
                    "The free space that clients see: what still fits on the disks, or EFS's 8 EiB")
       ->check(CLI::IsMember({"usable", "efs"}));

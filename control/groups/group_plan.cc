@@ -164,6 +164,7 @@ class Planner {
     }
     const size_t nodes = absl::c_count_if(
         layout_.nodes, [](const auto& node) { return node.second.state == State::kUp; });
+    if (layout_.wants_group_per_zone && replicas == kZones && groups < kZones) return true;
     return room < kSpareRoom || (grows && nodes > replicas && groups < nodes);
   }
 

@@ -43,8 +43,9 @@ struct GroupLayout {
     bool pinned = false;           // an operator chose its leader
   };
 
-  std::map<NodeId, Node> nodes;     // the members of the system group
-  std::map<GroupId, Group> groups;  // with the first, whose replicas never move
+  std::map<NodeId, Node> nodes;       // the members of the system group
+  std::map<GroupId, Group> groups;    // with the first, whose replicas never move
+  bool wants_group_per_zone = false;  // a group's file systems have their clients in several zones
 };
 
 // The records that are to be made or changed now. No zone gets more than a third of a group.

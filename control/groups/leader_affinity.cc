@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "common/tls/identity.h"
+#include "metadata/contract/client_zone.h"
 
 namespace openefs::control {
 namespace {
@@ -13,8 +14,6 @@ namespace {
 constexpr int64_t kAffinityWindowMs = 5'000;
 // A longer window means that another control node ran the planner meanwhile.
 constexpr int64_t kStaleWindowMs = 60'000;
-// Below this rate, the saved round trips do not pay for the pause and the cold cache.
-constexpr int64_t kMinClientRequestsPerSecond = 10;
 // After a move towards clients, an election, or a fault of the target.
 constexpr int64_t kAffinityCooldownMs = 60'000;
 // Balancing leaves a leader near clients that pause for up to this long.
@@ -114,11 +113,10 @@ void LeaderAffinity::CloseWindow(const Counts& counts, int64_t now_ms, History& 
     sent[zone] = static_cast<int64_t>(count - std::min(count, history.window_start[zone]));
     total += sent[zone];
   }
-  const bool active =
-      total * 1'000 >= kMinClientRequestsPerSecond * (now_ms - history.window_start_ms);
+  const bool active = metadata::IsWorthFollowing(total, now_ms - history.window_start_ms);
   std::string dominant;
   for (const auto& [zone, count] : sent) {
-    if (active && 3 * count >= 2 * total) dominant = zone;
+    if (active && metadata::Dominates(count, total)) dominant = zone;
   }
   history.repeated = !dominant.empty() && dominant == history.dominant;
   history.dominant = dominant;

@@ -8,6 +8,7 @@
 #include "common/assign_or_return.h"
 #include "common/log.h"
 #include "control/groups/draining.h"
+#include "control/groups/follow_clients.h"
 #include "control/groups/group_survey.h"
 #include "control/groups/jobs.h"
 #include "control/groups/leader_affinity.h"
@@ -59,13 +60,17 @@ class PlaceGroupsJob final : public Job {
   bool Introduce(GroupId group, pb::MetadataAdminRequest::Add* add) const;
   void Ask(NodeId leader, const pb::MetadataAdminRequest& request);
   void MoveLeaders(GroupLayout& layout, int64_t now_ms);
+  absl::Status MoveFileSystems(JobContext& context, const GroupLayout& layout);
 
   const ConnectReplicas connect_;
   std::unique_ptr<ReplicaAdmin> nodes_;
   GroupViews views_;
   GroupSurvey survey_;
   LeaderAffinity affinity_;
-  bool is_busy_ = false;  // in this round
+  FileSystemAffinity file_system_affinity_;
+  bool lacks_zone_group_ = false;  // by the last round
+  uint64_t cluster_ms_ = 0;        // of this round's state
+  bool is_busy_ = false;           // in this round
   metrics::Gauge& leaderless_ =
       metrics::GetGauge("openefs_groups_without_leader", "Namespace groups without a leader");
 };
@@ -74,7 +79,7 @@ class PlaceGroupsJob final : public Job {
 absl::StatusOr<RoundEnd> PlaceGroupsJob::RunRound(JobContext& context) {
   metadata::RecordStore records(&context.metadata, context.signal);
   OPENEFS_ASSIGN_OR_RETURN(const pb::Maintenance maintenance, ReadMaintenance(records));
-  if (const auto fresh = TakeNewestState(context); !fresh.ok()) return fresh.status();
+  OPENEFS_ASSIGN_OR_RETURN(cluster_ms_, TakeNewestState(context));
   if (nodes_ == nullptr) nodes_ = connect_(context.signal);
   nodes_->Refresh(context.signal);
   views_ = nodes_->LeadersViews();
@@ -104,6 +109,7 @@ absl::StatusOr<RoundEnd> PlaceGroupsJob::Place(JobContext& context, GroupLayout 
   if (first.crowded() != context.cluster->first_group_crowded()) {
     changed[first.id()] = first;
   }
+  layout.wants_group_per_zone = std::exchange(lacks_zone_group_, false);
   for (const pb::MetadataGroup& record : PlanGroups(layout)) changed[record.id()] = record;
   for (const auto& [id, record] : changed) {
     if (absl::Status put = Put(context, record); !put.ok()) return put;
@@ -111,6 +117,7 @@ absl::StatusOr<RoundEnd> PlaceGroupsJob::Place(JobContext& context, GroupLayout 
   MoveLeaders(layout, context.clock.MonotonicMs());
   leaderless_.Set(
       absl::c_count_if(layout.groups, [](const auto& each) { return each.second.leader == 0; }));
+  if (absl::Status moved = MoveFileSystems(context, layout); !moved.ok()) return moved;
   return is_busy_ || !changed.empty() ? RoundEnd::kDone : RoundEnd::kIdle;
 }
 
@@ -163,6 +170,14 @@ void PlaceGroupsJob::MoveLeaders(GroupLayout& layout, int64_t now_ms) {
         {{"group", group}, {"to", to}, {"client_zone", layout.groups.at(group).client_zone}});
     Ask(views_.at(group).leader(), request);
   }
+}
+
+absl::Status PlaceGroupsJob::MoveFileSystems(JobContext& context, const GroupLayout& layout) {
+  if (views_.at(kSystemGroup).rules() < metadata::kRulesTimedMigrations) return absl::OkStatus();
+  file_system_affinity_.Observe(views_, layout, context.clock.MonotonicMs());
+  OPENEFS_ASSIGN_OR_RETURN(lacks_zone_group_,
+                           FollowClients(context, layout, cluster_ms_, file_system_affinity_));
+  return absl::OkStatus();
 }
 
 }  // namespace

@@ -64,6 +64,11 @@ absl::Status SetPackAfter(metadata::MetadataClient& client, uint64_t seconds) {
   return ChangeSettings(client, [&](auto& settings) { settings.set_pack_after_s(seconds); });
 }
 
+// Also before the upgrade is finalized, so that no migration need ever begin.
+absl::Status SetMigrateAfter(metadata::MetadataClient& client, uint64_t seconds) {
+  return ChangeSettings(client, [&](auto& settings) { settings.set_migrate_after_s(seconds); });
+}
+
 absl::Status SetDfShowsUsableSpace(metadata::MetadataClient& client, bool shows) {
   return ChangeSettings(client, [&](auto& settings) { settings.set_df_usable_space(shows); });
 }

@@ -24,6 +24,10 @@ absl::Status SetFileSystemsPerAccount(metadata::MetadataClient& client, uint32_t
 // For how long a small file must be unused before it is packed. 0: none is packed.
 absl::Status SetPackAfter(metadata::MetadataClient& client, uint64_t seconds);
 
+// For how long a file system must be used from another zone than its leader's before it migrates
+// to a group that is led there. 0: it never does.
+absl::Status SetMigrateAfter(metadata::MetadataClient& client, uint64_t seconds);
+
 // Whether `df` shows how much fits on the disks, or EFS's 8 EiB.
 absl::Status SetDfShowsUsableSpace(metadata::MetadataClient& client, bool shows);
 

@@ -1,9 +1,11 @@
-// What a node reports to the leader planner (control/groups/leader_affinity.h): where the clients
-// of its groups are, and which leaders an operator chose. It is kept in memory only.
+// What a node reports to the planners (control/groups/leader_affinity.h, file_system_affinity.h):
+// where the clients of its groups and file systems are, and which leaders an operator chose. It is
+// kept in memory only.
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "common/clock.h"
@@ -30,8 +32,14 @@ class LeaderHints {
   void Report(pb::MetadataNodeStatus* status) const;
 
  private:
+  using ZoneCounts = absl::flat_hash_map<std::string, uint64_t>;
   struct Hints {
-    absl::flat_hash_map<std::string, uint64_t> segments_by_zone;
+    void CloseWindow(int64_t now_ms);
+
+    ZoneCounts segments_by_zone;
+    int64_t window_start_ms = 0;
+    absl::flat_hash_map<FileSystemId, ZoneCounts> window;
+    std::vector<pb::MetadataNodeStatus::BusyFileSystem> busy;  // in the window before
     NodeId chosen_leader = 0;
     int64_t chosen_until_ms = 0;
   };

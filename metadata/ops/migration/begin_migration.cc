@@ -1,5 +1,6 @@
 #include "metadata/ops/migration/begin_migration.h"
 
+#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/cluster_table.h"
 
@@ -27,6 +28,8 @@ pb::FsError BeginMigrationOp::Apply(OperationContext& context, const Request& re
   fs.mutable_migration()->set_from(fs.groups(0));
   fs.mutable_migration()->set_to(request.to());
   fs.clear_migration_failure();
+  if (context.environment.rules >= kRulesTimedMigrations)
+    fs.set_last_migration_ms(context.environment.WallMs());
   txn.PutRecord(keys::FileSystem(fs.fs_id()), fs);
   BumpEpoch(txn);
   return pb::FS_OK;

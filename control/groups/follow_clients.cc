@@ -1,0 +1,68 @@
+#include "control/groups/follow_clients.h"
+
+#include <algorithm>
+
+#include "common/assign_or_return.h"
+#include "common/log.h"
+#include "control/groups/migration.h"
+#include "control/records/system_client.h"
+#include "control/records/typed_records.h"
+#include "metadata/client/shards/settlement.h"
+#include "proto/efs.pb.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr uint64_t kDefaultMigrateAfterS = 300;
+// A migration copies every row, and leases are suspended meanwhile. Larger file systems move only
+// by an operator's command.
+constexpr int64_t kMaxMovedInodes = 1'000'000;
+constexpr int64_t kMaxMovedBytes = int64_t{1} << 40;
+constexpr int64_t kUsagePatienceMs = 2'000;
+
+// 0: never.
+absl::StatusOr<int64_t> ReadMigrateAfterMs(JobContext& context) {
+  metadata::RecordStore records(&context.metadata, context.signal);
+  const auto settings = ReadTyped<pb::EfsSettings>(records, efs_keys::Settings());
+  if (!settings.ok() && !absl::IsNotFound(settings.status())) return settings.status();
+  const bool is_set = settings.ok() && settings->has_migrate_after_s();
+  return static_cast<int64_t>(is_set ? settings->migrate_after_s() : kDefaultMigrateAfterS) * 1'000;
+}
+
+absl::Status CheckIsSmall(JobContext& context, FileSystemId fs_id) {
+  pb::Operation read;
+  read.mutable_read_shard();
+  const auto results = ExecuteEach(context.metadata, {metadata::SegmentFor(fs_id, read)},
+                                   {.signal = context.signal, .timeout_ms = kUsagePatienceMs});
+  if (!results[0].ok()) return results[0].status();
+  const pb::UsageRecord& usage = results[0]->shard().usage();
+  if (usage.inodes() <= kMaxMovedInodes && usage.bytes() + usage.snapshot_bytes() <= kMaxMovedBytes)
+    return absl::OkStatus();
+  return absl::FailedPreconditionError("it is too large to migrate automatically");
+}
+
+}  // namespace
+
+absl::StatusOr<bool> FollowClients(JobContext& context, const GroupLayout& layout,
+                                   uint64_t cluster_ms, FileSystemAffinity& affinity) {
+  if (!affinity.HasMisplaced()) return false;
+  OPENEFS_ASSIGN_OR_RETURN(const int64_t after_ms, ReadMigrateAfterMs(context));
+  if (after_ms == 0) return false;
+  const auto [move, lacks_group] = affinity.Choose(layout, *context.cluster, after_ms, cluster_ms);
+  if (!move.has_value()) return lacks_group;
+
+  affinity.Postpone(move->fs_id);
+  absl::Status begun = CheckIsSmall(context, move->fs_id);
+  if (begun.ok()) begun = BeginMigration(context.metadata, move->fs_id, move->to).status();
+  const auto fs =
+      std::ranges::find(context.cluster->file_systems(), move->fs_id, &pb::FileSystem::fs_id);
+  Log(LogLevel::kInfo, "control.file_system_follows_clients",
+      {{"file_system", fs->name()},
+       {"client_zone", move->zone},
+       {"to", move->to},
+       {"outcome", begun.ok() ? "begun" : std::string(begun.message())}});
+  return false;
+}
+
+}  // namespace openefs::control

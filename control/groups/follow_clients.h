@@ -1,0 +1,15 @@
+// Begins the migrations that bring a file system's leader into its clients' zone.
+#pragma once
+
+#include "absl/status/statusor.h"
+#include "control/groups/file_system_affinity.h"
+#include "control/scheduler/job.h"
+
+namespace openefs::control {
+
+// Begins at most one. `affinity` has just observed `layout`, and `cluster_ms` is the time of
+// `context.cluster`. Returns whether a zone lacks a group. Blocks.
+absl::StatusOr<bool> FollowClients(JobContext& context, const GroupLayout& layout,
+                                   uint64_t cluster_ms, FileSystemAffinity& affinity);
+
+}  // namespace openefs::control
