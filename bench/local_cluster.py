@@ -1,12 +1,15 @@
 """A temporary deploy/local/cluster for benchmarks, and Linux clients in its zones. Needs root."""
 import contextlib
 import ctypes
+import json
 import os
+import re
 import signal
 import socket
 import subprocess
 import sys
 import tempfile
+import urllib.request
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, TextIO
@@ -85,8 +88,31 @@ class Cluster:
         return run(ROOT / "deploy/local/cluster", command, self.directory, *words)
 
     def pin_leader(self, zone: str) -> None:
-        self.run("exec", self.openefs, "cluster", "transfer", "--to", ZONES.index(zone) + 1,
-                 "--config", self.directory / "nodes/control-a.yaml")
+        self.admin("cluster", "transfer", "--to", ZONES.index(zone) + 1)
+
+    def admin(self, *words: object) -> str:
+        return self.run("exec", self.openefs, *words, "--config", self.directory / "nodes/control-a.yaml")
+
+    def bench(self, *words: object) -> Any:
+        """The result of `openefs bench` in zone a. There is no warm-up unless `words` ask for one."""
+        warm_up = () if "--warmup-seconds" in words else ("--warmup-seconds", 0)
+        return json.loads(self.run("exec", "az-a", self.openefs, "bench", *words, "--server", front_end("a"),
+                                   *warm_up, "--quiet", "--json", "-"))[0]
+
+    def metric(self, node: str, series: str) -> float:
+        """The sum over all labels that `series` leaves out."""
+        listen = re.findall(r"^metrics_listen: (.*)", (self.directory / f"nodes/{node}.yaml").read_text(), re.M)[0]
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with self.entered("a"), opener.open(f"http://{listen}/metrics") as page:
+            values = re.findall(rf"^openefs_{re.escape(series)}(?:{{.*}})? (\S+)", page.read().decode(), re.M)
+        return sum(map(float, values))
+
+    def configure(self, node: str, key: str, value: object) -> None:
+        """Restarts the node with one more setting."""
+        self.run("stop", node)
+        with (self.directory / f"nodes/{node}.yaml").open("a") as file:
+            print(f"{key}: {value}", file=file)
+        self.run("up", "--openefs", self.openefs)
 
     def pid(self, node: str) -> int:
         return int((self.directory / f"run/{node}.pid").read_text().split()[0])
@@ -107,12 +133,12 @@ class Cluster:
                 set_network(outside.fileno())
 
     @contextlib.contextmanager
-    def client(self, zone: str, version: str) -> Iterator[Client]:
-        """Boots a user-mode Linux in `zone`, which mounts that zone's front-end."""
+    def client(self, zone: str, version: str, server: str = "") -> Iterator[Client]:
+        """Boots a user-mode Linux in `zone`, which mounts `server` or that zone's front-end."""
         with self.entered(zone):
             listener = socket.create_server((address(zone, 1), 0))
         host, port = listener.getsockname()
-        server = front_end(zone)
+        server = server or front_end(zone)
         settings = {"NFS_OPTIONS": f"vers={version},{MOUNT_OPTIONS}", "GUEST_TICK_S": "0.05",
                     "GUEST_MEMORY_MIB": "384", "GUEST_FIRST_HOST": str(self.clients),
                     "GUEST_TIMEOUT_S": "3600"}
