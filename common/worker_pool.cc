@@ -1,14 +1,17 @@
 #include "common/worker_pool.h"
 
+#include <optional>
 #include <utility>
 #include "common/thread_name.h"
 #include "common/thread_priority.h"
+#include "common/turn.h"
 
 namespace openefs {
 
-WorkerPool::WorkerPool(int threads, size_t max_queued, Priority priority)
+WorkerPool::WorkerPool(int threads, size_t max_queued, Priority priority, int jobs_per_turn)
     : max_queued_(max_queued) {
-  for (int i = 0; i < threads; ++i) threads_.emplace_back([this, priority] { Run(priority); });
+  for (int i = 0; i < threads; ++i)
+    threads_.emplace_back([=, this] { Run(priority, jobs_per_turn); });
 }
 
 bool WorkerPool::Submit(Job& job, const Requester& requester, uint64_t bytes) {
@@ -47,7 +50,7 @@ size_t WorkerPool::queued() const {
   return queue_.size();
 }
 
-void WorkerPool::Run(Priority priority) {
+void WorkerPool::Run(Priority priority, int jobs_per_turn) {
   NameThread("worker");
   if (priority == Priority::kBulk) RunInBackground();
   while (true) {
@@ -58,7 +61,10 @@ void WorkerPool::Run(Priority priority) {
       if (queue_.empty()) return;
       job = queue_.Pop();
     }
+    std::optional<Turn> turn;
+    if (jobs_per_turn > 0) turn.emplace();
     job(true);
+    for (int ran = 1; ran < jobs_per_turn && RunOne();) ++ran;
   }
 }
 

@@ -22,7 +22,10 @@ class WorkerPool {
     kBulk,  // its threads interrupt no other thread, and weigh a fifth of one with the scheduler
   };
 
-  WorkerPool(int threads, size_t max_queued, Priority priority = Priority::kNormal);
+  // With `jobs_per_turn`, a thread runs up to so many queued jobs in one Turn (turn.h), so that
+  // they share their messages. It never waits for more.
+  WorkerPool(int threads, size_t max_queued, Priority priority = Priority::kNormal,
+             int jobs_per_turn = 0);
   ~WorkerPool() { Stop(); }
 
   // False: the queue is full, or the pool has stopped; the job was not taken. Any thread.
@@ -39,7 +42,7 @@ class WorkerPool {
   size_t queued() const;
 
  private:
-  void Run(Priority priority);
+  void Run(Priority priority, int jobs_per_turn);
 
   const size_t max_queued_;
 

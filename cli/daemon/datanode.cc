@@ -15,6 +15,7 @@
 #include "cli/input/command.h"
 #include "common/calls/channel.h"
 #include "common/config/storage_classes.h"
+#include "common/disk/read_depth.h"
 #include "common/host_port.h"
 #include "datastore/node/data_node.h"
 
@@ -65,6 +66,7 @@ class DataNodeRole final : public RunningRole {
     options.index_directory = config.index_dir;
     options.cluster_id = config.cluster_id;
     options.segment_bytes = config.segment_bytes;
+    options.read_depth = config.read_depth != 0 ? config.read_depth : ReadDepthFor(config.data_dir);
     ballast_.emplace(config.data_dir, config.reserve_bytes, kDataNodeBallastBytes);
     options.reserve_bytes = ballast_->remaining_reserve() + BytesLeftToMetadata(config);
     options.watch_disk = true;

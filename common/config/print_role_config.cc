@@ -88,6 +88,7 @@ void PrintStoreKeys(const RoleConfig& config, std::string& text) {
   if (config.role != Role::kDataNode) return;
   if (!config.storage_classes.empty()) Line(text, "class", QuotedList(config.storage_classes));
   if (!config.index_dir.empty()) Line(text, "index_dir", Quoted(config.index_dir));
+  if (config.read_depth != 0) Line(text, "read_depth", absl::StrCat(config.read_depth));
   if (config.segment_bytes != usual.segment_bytes) {
     Line(text, "segment_bytes", absl::StrCat(config.segment_bytes));
   }

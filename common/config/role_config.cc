@@ -238,8 +238,8 @@ absl::StatusOr<std::optional<KmsSettings>> ParseKms(const YAML::Node& node) {
   return *std::move(kms);
 }
 
-const std::array<Key, 51>& Keys() {
-  static const auto* keys = new std::array<Key, 51>{{
+const std::array<Key, 52>& Keys() {
+  static const auto* keys = new std::array<Key, 52>{{
       {"cluster_id", kAll, Into(&RoleConfig::cluster_id, &ParseClusterId)},
       {"az", kAll, Into(&RoleConfig::az, &ParseUtf8Text)},
       {"metadata_nodes", kAll, Into(&RoleConfig::metadata_nodes, &ParseMetadataNodes)},
@@ -295,6 +295,7 @@ const std::array<Key, 51>& Keys() {
       {"host", kOptional, Into(&RoleConfig::host, &ParseUtf8Text)},
       {"class", kOptional, Into(&RoleConfig::storage_classes, &ParseClasses)},
       {"index_dir", kOptional, Into(&RoleConfig::index_dir, &ParsePath)},
+      {"read_depth", kOptional, IntegerInto(&RoleConfig::read_depth, 0, 256)},
       {"segment_bytes", kOptional,
        IntegerInto(&RoleConfig::segment_bytes, kMinSegmentBytes, kMaxSegmentBytes)},
       {"reserve_bytes", kOptional, IntegerInto(&RoleConfig::reserve_bytes, 0, kMaxReserveBytes)},

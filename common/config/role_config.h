@@ -114,6 +114,7 @@ struct RoleConfig {
   std::string host;  // what fails as a whole; if left out, the host part of calls_advertise
   std::vector<std::string> storage_classes;  // the key is `class`; empty: all
   std::string index_dir;                     // absolute; empty: the index is in data_dir
+  uint32_t read_depth = 0;                   // reads that the disk gets at once; 0: by its kind
   uint64_t segment_bytes = uint64_t{64} << 20;
   uint64_t reserve_bytes = uint64_t{256} << 20;  // free space that is never used
 

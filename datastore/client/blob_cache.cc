@@ -47,7 +47,8 @@ std::optional<BufferList> BlobCache::Find(const BlobId& blob, uint32_t offset, u
   MutexLock lock(mu_);
   const auto found = Covering(blob, offset, length);
   if (found == ranges_.end()) return std::nullopt;
-  NoteRead(found->first, found->second);
+  NoteRead(found->first, found->second,
+           offset + length == found->first.offset + found->second.length);
   return SliceList(found->second.bytes, offset - found->first.offset, length);
 }
 
@@ -64,12 +65,19 @@ bool BlobCache::Has(const BlobId& blob, uint32_t offset, uint32_t length) {
   return Covering(blob, offset, length) != ranges_.end();
 }
 
-void BlobCache::NoteRead(const RangeKey& key, Range& range) {
+uint32_t BlobCache::CachedFrom(const BlobId& blob, uint32_t offset) {
+  MutexLock lock(mu_);
+  const auto found = Covering(blob, offset, 1);
+  return found == ranges_.end() ? 0 : found->first.offset + found->second.length - offset;
+}
+
+// A range whose reader is not through with it must not be the next to go.
+void BlobCache::NoteRead(const RangeKey& key, Range& range, bool to_its_end) {
   duel_.OnRead(key, range.held_bytes);
   if (!range.ahead) return ages_.splice(ages_.end(), ages_, range.age);
   range.ahead = false;
   ahead_bytes_ -= range.held_bytes;
-  ages_.splice(duel_.KeepNew() ? ages_.end() : ages_.begin(), ahead_, range.age);
+  ages_.splice(!to_its_end || duel_.KeepNew() ? ages_.end() : ages_.begin(), ahead_, range.age);
 }
 
 void BlobCache::Insert(const BlobId& blob, uint32_t offset, const BufferList& bytes) {

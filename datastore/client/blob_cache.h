@@ -44,6 +44,9 @@ class BlobCache {
   // As Find, without using it.
   bool Has(const BlobId& blob, uint32_t offset, uint32_t length);
 
+  // The most bytes from `offset` on that one range has.
+  uint32_t CachedFrom(const BlobId& blob, uint32_t offset);
+
   size_t capacity_bytes() const { return capacity_bytes_; }
   size_t max_ahead_bytes() const { return capacity_bytes_ / 4; }
 
@@ -65,7 +68,8 @@ class BlobCache {
       ABSL_LOCKS_EXCLUDED(mu_);
   std::list<RangeKey>::iterator Place(const RangeKey& key, const Range& range)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void NoteRead(const RangeKey& key, Range& range) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void NoteRead(const RangeKey& key, Range& range, bool to_its_end)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void EraseNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   // The range that has all of these bytes; end(): none.

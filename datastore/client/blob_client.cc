@@ -29,6 +29,9 @@ constexpr size_t kMaxDeletes = 65'536;
 constexpr size_t kLeastBytesForCoder = 128 << 10;
 // More than a front-end has memory for. A further blob is the work of its caller's thread.
 constexpr size_t kMaxQueuedForCoders = 16'384;
+// So many blobs that wait for a coder go to one placement group together, in one message and one
+// sync for each disk. That fills a batch of frames (common/calls/frame.h) with 3+3.
+constexpr int kBlobsPerBatch = 4;
 
 absl::Status NoGroup(const BlobId& id) {
   return absl::UnavailableError(
@@ -108,7 +111,8 @@ class StripedBlobClient final : public BlobClient {
       : context_(std::make_shared<ClientContext>(options)),
         clock_(clock),
         connect_(std::move(connect)),
-        coders_(options.coder_threads, kMaxQueuedForCoders, WorkerPool::Priority::kBulk) {
+        coders_(options.coder_threads, kMaxQueuedForCoders, WorkerPool::Priority::kBulk,
+                kBlobsPerBatch) {
     (void)Timers::Get();  // its thread would inherit the priority of a coder that started it
   }
 
@@ -156,7 +160,12 @@ class StripedBlobClient final : public BlobClient {
     return static_cast<uint64_t>(clock_->BootNs() / kNsPerMs + offset_ms);
   }
 
-  void WriteSomewhere(BufferList bytes, BlobTarget target, int64_t deadline_ms,
+  // For Placement::Choose. Blobs that queue for the coders share a turn.
+  uint64_t NextTurn(bool has_company) {
+    return turn_.fetch_add(has_company ? 1 : kBlobsPerBatch, std::memory_order_relaxed) /
+           kBlobsPerBatch;
+  }
+  void WriteSomewhere(BufferList bytes, BlobTarget target, uint64_t turn, int64_t deadline_ms,
                       WriteBlob::Done done);
 
   // Constant.
@@ -185,24 +194,23 @@ void StripedBlobClient::Write(BufferList bytes, BlobTarget target,
     done(std::move(blob));
   };
   const Requester requester = target.requester;
-  WorkerPool::Job write = [this, bytes = std::move(bytes), target = std::move(target),
+  const bool is_for_coder = context_->options.coder_threads > 0 && length >= kLeastBytesForCoder;
+  const uint64_t turn = NextTurn(is_for_coder && coders_.queued() > 0);
+  WorkerPool::Job write = [this, turn, bytes = std::move(bytes), target = std::move(target),
                            counted = std::move(counted), came_ms = NowMs()](bool) mutable {
     const int64_t deadline_ms = context_->DeadlineMs() - (NowMs() - came_ms);
-    WriteSomewhere(std::move(bytes), std::move(target), deadline_ms, std::move(counted));
+    WriteSomewhere(std::move(bytes), std::move(target), turn, deadline_ms, std::move(counted));
   };
-  const bool is_for_coder = context_->options.coder_threads > 0 && length >= kLeastBytesForCoder;
   if (!is_for_coder || !coders_.Submit(write, requester, length)) write(false);
 }
 
 // A group that turns out to be full is no reason to fail while another one has room. Each try makes
 // one more node known as full, so this ends.
-void StripedBlobClient::WriteSomewhere(BufferList bytes, BlobTarget target, int64_t deadline_ms,
-                                       WriteBlob::Done done) {
+void StripedBlobClient::WriteSomewhere(BufferList bytes, BlobTarget target, uint64_t turn,
+                                       int64_t deadline_ms, WriteBlob::Done done) {
   const std::shared_ptr<const Placement> placement = context_->placement();
   const PlacementGroup* group =
-      placement == nullptr
-          ? nullptr
-          : placement->Choose(target.pool, turn_.fetch_add(1, std::memory_order_relaxed));
+      placement == nullptr ? nullptr : placement->Choose(target.pool, turn);
   if (group == nullptr) return done(NoMap());
   if (group->IsFull(group->full_mask)) {
     return done(absl::ResourceExhaustedError("all placement groups are full"));
@@ -222,7 +230,8 @@ void StripedBlobClient::WriteSomewhere(BufferList bytes, BlobTarget target, int6
     const bool elsewhere = absl::IsResourceExhausted(blob.status()) && NowMs() < deadline_ms &&
                            context_->placement()->TakesAnywhere(target.pool);
     if (!elsewhere) return done(std::move(blob));
-    WriteSomewhere(std::move(bytes), std::move(target), deadline_ms, std::move(done));
+    WriteSomewhere(std::move(bytes), std::move(target), NextTurn(false), deadline_ms,
+                   std::move(done));
   };
   std::make_shared<WriteBlob>(context_, id, *group->spec, std::move(stored), requester, deadline_ms,
                               std::move(written))

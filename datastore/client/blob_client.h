@@ -78,13 +78,17 @@ class BlobClient {
                      absl::AnyInvocable<void(absl::StatusOr<WrittenBlob>)> done) = 0;
 
   // Fetches only the data fragments it needs, and parity in place of those that are missing,
-  // corrupt or later than hedge_ms, or where that saves traffic between zones.
+  // corrupt or late (node_loads.h), or where that saves traffic between zones.
   // UNAVAILABLE: fewer than k fragments can be had now, or too many reads wait their turn already.
   // DATA_LOSS: fewer than k are left anywhere.
   virtual void Read(BlobRange range, absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) = 0;
 
   // A hint that these bytes, as for Read, will be read soon: a client with a cache may fetch them.
   virtual void Prefetch(BlobRange) {}
+
+  // Where a client with a cache has the byte at `offset` of a blob.
+  enum class Presence { kAbsent, kComing, kCached };
+  virtual Presence PresenceOf(const BlobId&, uint32_t /*offset*/) { return Presence::kAbsent; }
 
   // Forgets all fragments. OK only if every node that is not gone has forgotten.
   virtual void Delete(std::vector<BlobId> ids, absl::AnyInvocable<void(absl::Status)> done) = 0;
@@ -99,9 +103,10 @@ struct BlobClientOptions {
   int64_t patience_ms = 15'000;
   // For reads and writes that begin while many others are under way (kCrowd, operation.h), if that
   // is shorter. Whoever asks holds something while it waits, of which there is only so much: NFS
-  // clients their slots, without which they cannot even ask for attributes.
+  // clients their slots, without which they cannot even ask for attributes. It does not end a
+  // wait for nodes that are only busy.
   int64_t crowd_patience_ms = INT64_MAX;
-  int64_t hedge_ms = 200;
+  int64_t hedge_ms = 200;  // at least; see node_loads.h
   // They encrypt, encode and send large blobs, which takes milliseconds. 0: the caller's thread
   // does that.
   int coder_threads = 0;

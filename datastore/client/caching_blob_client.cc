@@ -1,12 +1,13 @@
 #include <algorithm>
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "datastore/client/blob_cache.h"
 #include "datastore/client/client_metrics.h"
+#include "datastore/client/fetch_table.h"
 #include "datastore/client/piecewise_reads.h"
 #include "datastore/codes/stripe.h"
 
@@ -15,60 +16,42 @@ namespace {
 
 using ReadDone = absl::AnyInvocable<void(absl::StatusOr<BufferList>)>;
 
-// What is being fetched ahead, and who waits for it already. Any thread.
-class AheadReads {
- public:
-  // False: it is being fetched, or `max_bytes` are with it. Otherwise Take must follow.
-  bool Begin(const RangeKey& key, uint32_t length, size_t max_bytes) {
-    MutexLock lock(mu_);
-    if (bytes_ + length > max_bytes || reads_.contains(key)) return false;
-    reads_[key].length = length;
-    bytes_ += length;
-    return true;
-  }
+// A read is divided where so many of its first bytes are cached or coming. A smaller saving is not
+// worth the second step.
+constexpr uint32_t kLeastSavedBytes = 64 << 10;
+// Only reads up to this size count as pieces of a part.
+constexpr uint32_t kMaxPieceBytes = kPartBytes / 8;
 
-  // Whether this range is being fetched: `done` is then called with it, and moved from.
-  bool Join(const RangeKey& key, uint32_t length, ReadDone& done) {
-    MutexLock lock(mu_);
-    const auto found = reads_.find(key);
-    if (found == reads_.end() || length > found->second.length) return false;
-    found->second.waiting.push_back({length, std::move(done)});
-    return true;
-  }
+BlobRange SubRange(BlobRange range, uint32_t skipped, uint32_t length) {
+  range.offset += skipped;
+  range.length = length;
+  return range;
+}
 
-  // Whether the range that was last called a part is still being fetched.
-  bool FetchesPart() {
-    MutexLock lock(mu_);
-    return reads_.contains(part_);
-  }
-  void SetPart(const RangeKey& key) {
-    MutexLock lock(mu_);
-    part_ = key;
-  }
-
-  struct Waiting {
-    uint32_t length;
+// Gives the results of a read's two halves to `done` as one.
+std::pair<ReadDone, ReadDone> JoinHalves(ReadDone done) {
+  struct Halves {
+    void Arrive() {
+      if (!one_is_here.exchange(true, std::memory_order_acq_rel)) return;
+      if (!head.ok() || !tail.ok()) return done(head.ok() ? tail.status() : head.status());
+      head->insert(head->end(), tail->begin(), tail->end());
+      done(std::move(head));
+    }
     ReadDone done;
+    absl::StatusOr<BufferList> head;
+    absl::StatusOr<BufferList> tail;
+    std::atomic<bool> one_is_here = false;
   };
-  std::vector<Waiting> Take(const RangeKey& key) {
-    MutexLock lock(mu_);
-    const auto found = reads_.find(key);
-    bytes_ -= found->second.length;
-    std::vector<Waiting> waiting = std::move(found->second.waiting);
-    reads_.erase(found);
-    return waiting;
-  }
-
- private:
-  struct Read {
-    uint32_t length = 0;
-    std::vector<Waiting> waiting;
+  const auto halves = std::make_shared<Halves>();
+  halves->done = std::move(done);
+  const auto into = [&halves](absl::StatusOr<BufferList>* half) {
+    return [halves, half](absl::StatusOr<BufferList> bytes) {
+      *half = std::move(bytes);
+      halves->Arrive();
+    };
   };
-  Mutex mu_;
-  absl::flat_hash_map<RangeKey, Read> reads_ ABSL_GUARDED_BY(mu_);
-  RangeKey part_ ABSL_GUARDED_BY(mu_) = {};
-  size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
-};
+  return {into(&halves->head), into(&halves->tail)};
+}
 
 class CachingBlobClient final : public BlobClient {
  public:
@@ -93,38 +76,30 @@ class CachingBlobClient final : public BlobClient {
   }
 
   void Read(BlobRange range, ReadDone done) override {
-    const BlobId id = range.id;
-    const uint32_t offset = range.offset;
-    if (std::optional<BufferList> cached = cache_->Find(id, offset, range.length)) {
+    const bool is_piece = range.length <= kMaxPieceBytes;
+    if (std::optional<BufferList> cached = cache_->Find(range.id, range.offset, range.length)) {
       ClientMetrics::Get().cache_hits.Add();
+      if (is_piece) piecewise_.NoteServed(range.length, /*was_fetched=*/false);
       return done(*std::move(cached));
     }
     ClientMetrics::Get().cache_misses.Add();
-    if (ahead_->Join({id, offset}, range.length, done)) return;
-    FetchPartIfWorthIt(range);
-    client_->Read(std::move(range), [cache = cache_, id, offset, done = std::move(done)](
-                                        absl::StatusOr<BufferList> bytes) mutable {
-      if (bytes.ok()) cache->Insert(id, offset, *bytes);
-      done(std::move(bytes));
-    });
+    if (range.length == 0) return client_->Read(std::move(range), std::move(done));
+    const bool was_fetched = Fetch(range, std::move(done));
+    if (is_piece) piecewise_.NoteServed(range.length, was_fetched);
+    if (is_piece && was_fetched) FetchPartIfWorthIt(range);
   }
 
-  // Those under way are at most as much as may wait in the cache.
   void Prefetch(BlobRange range) override {
-    const RangeKey key{range.id, range.offset};
-    if (!cache_->WantsAhead(range.id, range.offset, range.length)) return;
-    if (!ahead_->Begin(key, range.length, cache_->max_ahead_bytes())) return;
-    ClientMetrics::Get().read_ahead_bytes.Add(range.length);
-    client_->Read(std::move(range), [cache = cache_, ahead = ahead_,
-                                     key](absl::StatusOr<BufferList> bytes) {
-      if (bytes.ok()) cache->InsertAhead(key.blob, key.offset, *bytes);
-      // Who has waited has read it.
-      for (AheadReads::Waiting& waiting : ahead->Take(key)) {
-        if (bytes.ok()) (void)cache->Find(key.blob, key.offset, waiting.length);
-        waiting.done(bytes.ok() ? absl::StatusOr<BufferList>(SliceList(*bytes, 0, waiting.length))
-                                : bytes.status());
-      }
-    });
+    while (const uint32_t known = KnownBytes(range)) {
+      if (known >= range.length) return;
+      range = SubRange(range, known, range.length - known);
+    }
+    FetchAhead(range);
+  }
+
+  Presence PresenceOf(const BlobId& blob, uint32_t offset) override {
+    if (fetches_->ComingFrom(blob, offset) > 0) return Presence::kComing;
+    return cache_->CachedFrom(blob, offset) > 0 ? Presence::kCached : Presence::kAbsent;
   }
 
   void Delete(std::vector<BlobId> ids, absl::AnyInvocable<void(absl::Status)> done) override {
@@ -138,21 +113,80 @@ class CachingBlobClient final : public BlobClient {
   }
 
  private:
+  // From the range's offset on. A fetch that ends is cached before it leaves the table.
+  uint32_t KnownBytes(const BlobRange& range) const {
+    const uint32_t coming = fetches_->ComingFrom(range.id, range.offset);
+    return std::max(coming, cache_->CachedFrom(range.id, range.offset));
+  }
+
+  // Returns whether it has asked data nodes.
+  bool Fetch(BlobRange range, ReadDone done) {
+    for (uint32_t known = KnownBytes(range); known >= kLeastSavedBytes && known < range.length;
+         known = KnownBytes(range)) {
+      auto [head, tail] = JoinHalves(std::move(done));
+      FetchUndivided(SubRange(range, 0, known), std::move(head));
+      range = SubRange(range, known, range.length - known);
+      done = std::move(tail);
+    }
+    return FetchUndivided(range, std::move(done));
+  }
+
+  bool FetchUndivided(const BlobRange& range, ReadDone done) {
+    if (std::optional<BufferList> cached = cache_->Find(range.id, range.offset, range.length)) {
+      done(*std::move(cached));
+      return false;
+    }
+    const bool begins = fetches_->JoinOrBegin({range, std::move(done)});
+    if (begins) AskDataNodes(range, /*is_ahead=*/false);
+    return begins;
+  }
+
+  // Those under way are at most as much as may wait in the cache. False: it was not begun.
+  bool FetchAhead(const BlobRange& range) {
+    if (range.length == 0 || !cache_->WantsAhead(range.id, range.offset, range.length) ||
+        !fetches_->BeginAhead(range, cache_->max_ahead_bytes())) {
+      return false;
+    }
+    ClientMetrics::Get().read_ahead_bytes.Add(range.length);
+    AskDataNodes(range, /*is_ahead=*/true);
+    return true;
+  }
+
+  void AskDataNodes(const BlobRange& range, bool is_ahead) {
+    client_->Read(range, [cache = cache_, fetches = fetches_, client = client_.get(), range,
+                          is_ahead](const absl::StatusOr<BufferList>& bytes) {
+      if (bytes.ok() && is_ahead) cache->InsertAhead(range.id, range.offset, *bytes);
+      if (bytes.ok() && !is_ahead) cache->Insert(range.id, range.offset, *bytes);
+      for (auto& [wanted, done] : fetches->End(range)) {
+        if (bytes.ok()) {
+          if (is_ahead) (void)cache->Find(wanted.id, wanted.offset, wanted.length);  // it is read
+          done(SliceList(*bytes, wanted.offset - range.offset, wanted.length));
+        } else if (absl::IsDataLoss(bytes.status()) && wanted.length < range.length) {
+          client->Read(wanted, std::move(done));  // its bytes may lie in a fragment that is left
+        } else {
+          done(bytes.status());
+        }
+      }
+    });
+  }
+
   // One part at a time: between processes a part costs as much as thirty pieces, so the pieces that
   // clients wait for would stand behind them.
   void FetchPartIfWorthIt(const BlobRange& piece) {
-    constexpr uint32_t kMaxPieceBytes = kPartBytes / 8;
-    if (piece.length > kMaxPieceBytes || piece.offset >= piece.blob_length) return;
+    if (piece.offset >= piece.blob_length) return;
     const uint32_t begin = piece.offset / kPartBytes * kPartBytes;
     const uint32_t length = std::min(kPartBytes, piece.blob_length - begin);
-    if (length <= piece.length || ahead_->FetchesPart() || !piecewise_.Note({piece.id, begin}))
+    const RangeKey last = piecewise_.last_part();
+    if (length <= piece.length || fetches_->ComingFrom(last.blob, last.offset) > kMaxPieceBytes ||
+        !piecewise_.CanAfford(length) || !piecewise_.Note({piece.id, begin})) {
       return;
-    ahead_->SetPart({piece.id, begin});
-    Prefetch({piece.id, piece.blob_length, begin, length, piece.key, piece.requester});
+    }
+    if (FetchAhead({piece.id, piece.blob_length, begin, length, piece.key, piece.requester}))
+      piecewise_.Pay({piece.id, begin}, length);
   }
 
   const std::shared_ptr<BlobCache> cache_;
-  const std::shared_ptr<AheadReads> ahead_ = std::make_shared<AheadReads>();
+  const std::shared_ptr<FetchTable> fetches_ = std::make_shared<FetchTable>();
   PiecewiseReads piecewise_;
   const std::unique_ptr<BlobClient> client_;
 };

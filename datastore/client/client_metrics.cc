@@ -23,7 +23,8 @@ ClientMetrics& ClientMetrics::Get() {
       GetCounter("openefs_blob_cache_hits_total", "Blob reads answered from memory"),
       GetCounter("openefs_blob_cache_misses_total", "Blob reads that went to data nodes"),
       GetCounter("openefs_blob_read_ahead_bytes_total", "Bytes of blobs read ahead"),
-      GetGauge("openefs_blob_cache_bytes", "Memory used by the blob cache")};
+      GetGauge("openefs_blob_cache_bytes", "Memory used by the blob cache"),
+      GetCounter("openefs_blob_hedges_total", "Late fragment reads that other nodes stood in for")};
   return all;
 }
 

@@ -24,6 +24,7 @@ struct ClientMetrics {
   metrics::Counter& cache_misses;
   metrics::Counter& read_ahead_bytes;
   metrics::Gauge& cached_bytes;
+  metrics::Counter& hedges;  // fetches that were late, and were rebuilt from other nodes
 };
 
 }  // namespace openefs::datastore

@@ -5,8 +5,10 @@
 #include <functional>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "datastore/client/client_metrics.h"
 #include "datastore/client/repair_blob.h"
+#include "datastore/node/data_node.h"
 
 namespace openefs::datastore {
 
@@ -24,10 +26,10 @@ FetchFragments::FetchFragments(std::shared_ptr<ClientContext> context, const Cod
       stripe_(spec, request.blob_length),
       wanted_(request.wanted),
       hedge_ms_(context_->options.hedge_ms),
-      deadline_ms_(request.turn_bytes != 0 ? context_->DeadlineMs()
-                                           : NowMs() + context_->options.patience_ms),
+      last_deadline_ms_(NowMs() + context_->options.patience_ms),
       turn_bytes_(request.turn_bytes),
       spreads_sources_(request.spreads_sources),
+      deadline_ms_(request.turn_bytes != 0 ? context_->DeadlineMs() : last_deadline_ms_),
       done_(std::move(done)) {
   for (size_t i = 0; i < slots_.size(); ++i) slots_[i].lost = (request.lost_mask >> i & 1) != 0;
 }
@@ -71,11 +73,15 @@ void FetchFragments::Wake() {
   }
   if (step.wake_in_ms >= 0) context_->WakeAfter(step.wake_in_ms, self);
   for (Step::Fetch& fetch : step.fetches) {
-    fetch.client->Get(
-        {id_, fetch.index}, fetch.range.begin, fetch.range.end - fetch.range.begin, requester_,
-        [self, this, index = fetch.index, ask = fetch.ask](absl::StatusOr<Buffer> bytes) {
-          OnGet(index, ask, std::move(bytes));
-        });
+    const int64_t sent_ms = NowMs();
+    context_->loads.OnGetSent(fetch.node, sent_ms);
+    fetch.client->Get({id_, fetch.index}, fetch.range.begin, fetch.range.end - fetch.range.begin,
+                      requester_,
+                      [self, this, index = fetch.index, ask = fetch.ask, node = fetch.node,
+                       sent_ms](absl::StatusOr<Buffer> bytes) {
+                        context_->loads.OnGetEnded(node, sent_ms, bytes.ok(), NowMs());
+                        OnGet(index, ask, std::move(bytes));
+                      });
   }
   if (step.refresh_map) {
     context_->RefreshMap(
@@ -96,10 +102,15 @@ FetchFragments::Step FetchFragments::Plan() {
   Step step;
   step.placement = context_->placement();
   const PlacementGroup* group = step.placement->Find(id_.placement_group(), *stripe_.spec);
+  if (!answered_ && group != nullptr && IsRefusedByOverload(*group)) refused_ = true;
   if (!answered_ && refused_) Answer(absl::UnavailableError("too many reads are queued"), &step);
   if (!answered_ && admitted_ && group != nullptr) {
     NoticeMapChange(*group);
-    if (last_ask_ == 0) substituted_ = ChooseSubstituted(*group);
+    if (last_ask_ == 0) {
+      stalled_ = context_->loads.StalledPlaces(*group, NowMs());
+      substituted_ = ChooseSubstituted(*group);
+    }
+    FindLate(*group);
     const uint32_t targets = PlanDirect(*group, &step);
     if (targets != 0) PlanRebuild(*group, targets, &step);
     if (MissingMask() == 0) Answer(Collect(), &step);
@@ -107,6 +118,7 @@ FetchFragments::Step FetchFragments::Plan() {
   if (!answered_ && stripe_.spec->n() - LostCount(group) < stripe_.spec->k) {
     JudgeLoss(*group, &step);
   }
+  if (!answered_ && NowMs() >= deadline_ms_) OutlastBusyNodes();
   const bool give_up = group == nullptr || map_unknown_ || NowMs() >= deadline_ms_;
   if (!answered_ && (give_up || context_->stopping())) {
     Answer(absl::UnavailableError("not enough data nodes to read a blob"), &step);
@@ -114,6 +126,33 @@ FetchFragments::Step FetchFragments::Plan() {
   if (!answered_) PlanTimer(&step);
   step.ended = answered_ && in_flight_ == 0 && search_ != Search::kRunning;
   return step;
+}
+
+void FetchFragments::FindLate(const PlacementGroup& group) {
+  const int64_t now_ms = NowMs();
+  for (Slot& slot : slots_) {
+    if (slot.state != Slot::kInFlight || slot.late || now_ms < slot.judge_at_ms) continue;
+    const int64_t wait_ms = context_->loads.WaitBeforeHedge(group, slot.node, slot.sent_ms, now_ms);
+    slot.judge_at_ms = now_ms + wait_ms;
+    slot.late = wait_ms == 0;
+    if (slot.late) ClientMetrics::Get().hedges.Add();
+  }
+}
+
+// A rebuild would then bring k fetches in the place of each that is refused.
+bool FetchFragments::IsRefusedByOverload(const PlacementGroup& group) const {
+  return std::ranges::any_of(slots_, [&](const Slot& slot) {
+    return slot.busy && context_->loads.AreOthersOverloaded(group, slot.node, NowMs());
+  });
+}
+
+void FetchFragments::OutlastBusyNodes() {
+  const int64_t now_ms = NowMs();
+  const bool is_served = std::ranges::any_of(slots_, [&](const Slot& slot) {
+    return slot.state == Slot::kInFlight && slot.failures == 0 && !slot.late &&
+           context_->loads.ServesGets(slot.node, now_ms);
+  });
+  if (is_served) deadline_ms_ = std::min(now_ms + kBusyExtensionMs, last_deadline_ms_);
 }
 
 const GroupMember& FetchFragments::HolderOf(const PlacementGroup& group, size_t place) const {
@@ -152,7 +191,7 @@ uint32_t FetchFragments::ChooseSubstituted(const PlacementGroup& group) const {
   for (int i = 0; i < stripe_.spec->n(); ++i) {
     if (k > 1 && i < k && !wanted_[i].Contains({0, stripe_.LengthOf(i)})) return 0;
     const GroupMember& holder = HolderOf(group, i);
-    if (holder.status != pb::NODE_UP || slots_[i].lost) continue;
+    if (holder.status != pb::NODE_UP || slots_[i].lost || IsStalled(i)) continue;
     if (i >= k && IsLocal(holder)) ++local_parity;
     if (i < k && !IsLocal(holder) && !wanted_[i].empty()) remote_data |= uint32_t{1} << i;
   }
@@ -166,8 +205,9 @@ uint32_t FetchFragments::PlanDirect(const PlacementGroup& group, Step* step) {
     Slot& slot = slots_[i];
     const bool had = slot.state == Slot::kHave && slot.range.Contains(wanted_[i]);
     if (wanted_[i].empty() || had) continue;
-    if (slot.state == Slot::kInFlight && slot.range.Contains(wanted_[i]) && !Late(slot)) continue;
-    const bool fresh = slot.state == Slot::kIdle && !slot.lost && slot.failures == 0;
+    if (slot.state == Slot::kInFlight && slot.range.Contains(wanted_[i]) && !slot.late) continue;
+    const bool fresh =
+        slot.state == Slot::kIdle && !slot.lost && slot.failures == 0 && !IsStalled(i);
     if (fresh && (substituted_ >> i & 1) == 0 && HolderOf(group, i).status == pb::NODE_UP) {
       Ask(group, i, wanted_[i], step);
     } else {
@@ -192,7 +232,7 @@ void FetchFragments::PlanRebuild(const PlacementGroup& group, uint32_t targets, 
     const ColumnRange stored = Stored(i, columns);
     if (stored.empty() || (slot.state == Slot::kHave && slot.range.Contains(stored))) {
       if (have++ < stripe_.spec->k) sources |= uint32_t{1} << i;
-    } else if (slot.state == Slot::kInFlight && slot.range.Contains(stored) && !Late(slot)) {
+    } else if (slot.state == Slot::kInFlight && slot.range.Contains(stored) && !slot.late) {
       ++coming;
     }
   }
@@ -222,7 +262,12 @@ absl::InlinedVector<uint32_t, kMaxFragments> FetchFragments::OrderSources(
 int FetchFragments::AskMore(const PlacementGroup& group, pb::NodeStatus status,
                             const ColumnRange& columns, int count, Step* step) {
   int asked = 0;
-  for (const uint32_t i : OrderSources(group)) {
+  absl::InlinedVector<uint32_t, kMaxFragments> sources = OrderSources(group);
+  if (stalled_ != 0) {
+    std::ranges::stable_partition(
+        sources, [stalled = stalled_](uint32_t i) { return (stalled >> i & 1) == 0; });
+  }
+  for (const uint32_t i : sources) {
     if (asked >= count) break;
     const Slot& slot = slots_[i];
     const ColumnRange stored = Stored(i, columns);
@@ -242,11 +287,15 @@ void FetchFragments::Ask(const PlacementGroup& group, uint32_t index, const Colu
   slot.range = range;
   slot.bytes = Buffer();
   slot.sent_ms = NowMs();
+  slot.node = HolderOf(group, index).node_id;
+  slot.judge_at_ms = slot.sent_ms + hedge_ms_;
+  slot.late = false;
+  slot.busy = false;
   slot.store_id = HolderOf(group, index).store_id;
   slot.misplaced = misplaced_.holders.contains(index);
   slot.ask = ++last_ask_;
   ++in_flight_;
-  step->fetches.push_back({HolderOf(group, index).client, index, range, slot.ask});
+  step->fetches.push_back({HolderOf(group, index).client, index, range, slot.ask, slot.node});
 }
 
 void FetchFragments::Rebuild(uint32_t targets, uint32_t sources, const ColumnRange& columns) {
@@ -323,8 +372,8 @@ void FetchFragments::PlanTimer(Step* step) {
   const int64_t now_ms = NowMs();
   int64_t next_ms = deadline_ms_;
   for (const Slot& slot : slots_) {
-    if (slot.state == Slot::kInFlight && !Late(slot)) {
-      next_ms = std::min(next_ms, slot.sent_ms + hedge_ms_);
+    if (slot.state == Slot::kInFlight && !slot.late) {
+      next_ms = std::min(next_ms, slot.judge_at_ms);
     } else if (slot.state == Slot::kIdle && slot.retry_at_ms > now_ms) {
       next_ms = std::min(next_ms, slot.retry_at_ms);
     }
@@ -412,6 +461,7 @@ void FetchFragments::OnGet(uint32_t index, uint64_t ask, absl::StatusOr<Buffer> 
           slot.lost = false;
         }
         slot.corrupt = absl::IsDataLoss(status);
+        slot.busy = absl::IsUnavailable(status) && absl::StartsWith(status.message(), kNodeIsBusy);
         slot.retry_at_ms = NowMs() + BackoffMs(slot.failures++);
       }
     }

@@ -61,6 +61,10 @@ class FetchFragments final : public Operation {
     ColumnRange range;  // in flight or had
     Buffer bytes;
     int64_t sent_ms = 0;
+    NodeId node = 0;          // that was asked last
+    int64_t judge_at_ms = 0;  // when to look whether it is late
+    bool late = false;
+    bool busy = false;     // the node has refused it for its long queue
     uint64_t ask = 0;      // tells the answer to this question from those to earlier ones
     std::string store_id;  // where it was asked for last
     int failures = 0;      // in a row, but for lost
@@ -77,6 +81,7 @@ class FetchFragments final : public Operation {
       uint32_t index;
       ColumnRange range;
       uint64_t ask;
+      NodeId node;
     };
     std::vector<Fetch> fetches;
     Done done;  // null: not yet
@@ -105,6 +110,9 @@ class FetchFragments final : public Operation {
   // The fragments that are not lost, in the order in which a rebuild prefers them.
   absl::InlinedVector<uint32_t, kMaxFragments> OrderSources(const PlacementGroup& group) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool IsStalled(uint32_t index) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return (stalled_ >> index & 1) != 0;
+  }
   // Asks up to `count` more fragments for `columns`; those whose node is `status`.
   int AskMore(const PlacementGroup& group, pb::NodeStatus status, const ColumnRange& columns,
               int count, Step* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -123,7 +131,9 @@ class FetchFragments final : public Operation {
 
   uint32_t MissingMask() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   int LostCount(const PlacementGroup* group) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool Late(const Slot& slot) const { return NowMs() - slot.sent_ms >= hedge_ms_; }
+  void FindLate(const PlacementGroup& group) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool IsRefusedByOverload(const PlacementGroup& group) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void OutlastBusyNodes() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // The part of `columns` that fragment `index` stores.
   ColumnRange Stored(uint32_t index, const ColumnRange& columns) const;
   void OnGet(uint32_t index, uint64_t ask, absl::StatusOr<Buffer> bytes);
@@ -135,11 +145,12 @@ class FetchFragments final : public Operation {
   const Stripe stripe_;
   const std::array<ColumnRange, kMaxFragments> wanted_;
   const int64_t hedge_ms_;
-  const int64_t deadline_ms_;
+  const int64_t last_deadline_ms_;
   const uint64_t turn_bytes_;
   const bool spreads_sources_;
 
   Mutex mu_;
+  int64_t deadline_ms_ ABSL_GUARDED_BY(mu_);
   bool admitted_ ABSL_GUARDED_BY(mu_) = false;
   bool refused_ ABSL_GUARDED_BY(mu_) = false;      // too many wait
   bool map_asked_ ABSL_GUARDED_BY(mu_) = false;    // the newest one is on its way
@@ -153,6 +164,7 @@ class FetchFragments final : public Operation {
   Done done_ ABSL_GUARDED_BY(mu_);  // until answered
   bool answered_ ABSL_GUARDED_BY(mu_) = false;
   uint32_t substituted_ ABSL_GUARDED_BY(mu_) = 0;  // chosen before the first request
+  uint32_t stalled_ ABSL_GUARDED_BY(mu_) = 0;      // likewise: places that are asked last
   int in_flight_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t last_ask_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t wake_at_ms_ ABSL_GUARDED_BY(mu_) = INT64_MAX;

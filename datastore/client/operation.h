@@ -13,6 +13,7 @@
 #include "datastore/client/admission.h"
 #include "datastore/client/blob_client.h"
 #include "datastore/client/client_metrics.h"
+#include "datastore/client/node_loads.h"
 #include "datastore/client/placement.h"
 
 namespace openefs::datastore {
@@ -45,6 +46,10 @@ inline constexpr uint64_t kMinStrandedBytes = 64u << 10;
 
 // So many operations under way are a crowd: a quarter of the slots of one NFS session.
 inline constexpr size_t kCrowd = 16;
+
+// An operation in a crowd outlasts its deadline in such steps while its nodes are only busy. Giving
+// up would waste their work, and the client's retry would add more.
+inline constexpr int64_t kBusyExtensionMs = 500;
 
 // Repairs that reads start of themselves. A few at a time: they are no hurry, and where everything
 // is corrupt they must not crowd out the reads.
@@ -92,6 +97,7 @@ class ClientContext : public std::enable_shared_from_this<ClientContext> {
   Admission writes{kMaxWriteBytes, kMaxWaitingWriteBytes, &ClientMetrics::Get().writes_waiting};
   Admission reads{kMaxReadBytes, kMaxWaitingReadBytes, &ClientMetrics::Get().reads_waiting};
   Admission stranded{kMaxStrandedBytes, 0, nullptr};
+  NodeLoads loads{options.hedge_ms};
 
  private:
   void ForgetFull(const std::shared_ptr<const Placement>& mapped);

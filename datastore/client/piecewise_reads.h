@@ -1,8 +1,12 @@
 // Finds what is read in many small pieces. A front-end that comes back to a part of a blob for the
 // second time will probably want more of it, and the whole part costs far less than its 256 pieces.
+//
+// Shuffled reads of more than the cache holds come back to parts by chance. So parts are paid from
+// a credit, which the pieces served from them earn back.
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 
@@ -21,7 +25,9 @@ class PiecewiseReads {
   // `cache_bytes`: parts of a larger circle than the cache are not worth fetching whole, so no more
   // than fit in it are watched at a time.
   explicit PiecewiseReads(size_t cache_bytes)
-      : max_parts_(std::max<size_t>(cache_bytes / kPartBytes, 1)) {}
+      : max_parts_(std::max<size_t>(cache_bytes / kPartBytes, 1)),
+        max_credit_(static_cast<int64_t>(cache_bytes / 4)),
+        credit_(max_credit_) {}
 
   // A piece of `part` was not in the cache. True: now the whole part is worth fetching.
   bool Note(const RangeKey& part) {
@@ -30,11 +36,30 @@ class PiecewiseReads {
     return ++misses_[part] == kPiecesBeforeAll;
   }
 
+  // A piece that needed its own fetch earns little, so that useless parts add an eighth at most.
+  void NoteServed(uint32_t length, bool was_fetched) {
+    if (credit_ < max_credit_) credit_ += was_fetched ? length / 8 : length;
+  }
+  bool CanAfford(uint32_t length) const { return credit_ >= length; }
+  void Pay(const RangeKey& part, uint32_t length) {
+    credit_ -= length;
+    MutexLock lock(mu_);
+    last_part_ = part;
+  }
+  RangeKey last_part() {
+    MutexLock lock(mu_);
+    return last_part_;
+  }
+
  private:
   static constexpr int kPiecesBeforeAll = 3;
 
   const size_t max_parts_;
+  const int64_t max_credit_;
+  std::atomic<int64_t> credit_;  // in bytes
+
   Mutex mu_;
+  RangeKey last_part_ ABSL_GUARDED_BY(mu_) = {};
   absl::flat_hash_map<RangeKey, int> misses_ ABSL_GUARDED_BY(mu_);  // by part, lately
 };
 

@@ -34,8 +34,8 @@ WriteBlob::WriteBlob(std::shared_ptr<ClientContext> context, BlobId id, const Co
       requester_(requester),
       spec_(&spec),
       length_(static_cast<uint32_t>(TotalBytes(bytes))),
-      deadline_ms_(deadline_ms),
       full_deadline_ms_(started_ms_ + kFullPatienceMs),
+      deadline_ms_(deadline_ms),
       bytes_(std::move(bytes)),
       done_(std::move(done)) {}
 
@@ -80,7 +80,10 @@ void WriteBlob::Wake() {
   for (Step::Send& send : step.sends) {
     send.client->Put(
         {id_, send.fragment}, std::move(send.bytes), requester_,
-        [self, this, index = send.target](const absl::Status& status) { OnPut(index, status); });
+        [self, this, index = send.target, node = send.node](const absl::Status& status) {
+          if (status.ok()) context_->loads.OnPutServed(node, NowMs());
+          OnPut(index, status);
+        });
   }
   if (step.leave) context_->writes.Leave(length_);
   if (step.forget) {
@@ -100,6 +103,7 @@ WriteBlob::Step WriteBlob::Plan() {
     const uint32_t durable = group == nullptr ? 0 : DurableMask(*group);
     const bool enough = fatal_.ok() && group != nullptr && group->Acknowledges(durable);
     if (!enough) {
+      if (group != nullptr && NowMs() >= deadline_ms_) OutlastBusyNodes(*group, durable);
       if (absl::Status why = WhyGiveUp(group); !why.ok()) Answer(std::move(why), &step);
     } else if (!InGrace(&step)) {
       Answer(WrittenBlob{id_, length_, group->MissingWith(durable), group->membership}, &step);
@@ -109,6 +113,18 @@ WriteBlob::Step WriteBlob::Plan() {
   step.ended = answered_ && in_flight_ == 0;
   step.forget = step.ended && std::exchange(to_forget_, false);
   return step;
+}
+
+void WriteBlob::OutlastBusyNodes(const PlacementGroup& group, uint32_t durable) {
+  const int64_t now_ms = NowMs();
+  uint32_t expected = durable;
+  for (size_t i = 0; i < group.targets(); ++i) {
+    const bool is_served = slots_[i].state == Slot::kInFlight && slots_[i].attempts == 0 &&
+                           context_->loads.ServesPuts(group.target(i).node_id, now_ms);
+    if (is_served) expected |= uint32_t{1} << i;
+  }
+  if (!group.Acknowledges(expected)) return;
+  deadline_ms_ = std::min(now_ms + kBusyExtensionMs, started_ms_ + context_->options.patience_ms);
 }
 
 // Full is an error at once, whatever else is wrong; anything else may get better until the
@@ -198,7 +214,7 @@ void WriteBlob::PlanSends(const PlacementGroup& group, Step* step) {
     slot.sent = true;
     ++in_flight_;
     const uint32_t fragment = group.fragment_of(i);
-    step->sends.push_back({member.client, i, fragment, fragments_[fragment]});
+    step->sends.push_back({member.client, i, fragment, member.node_id, fragments_[fragment]});
   }
   WakeAt(next_ms, step);
 }

@@ -41,6 +41,7 @@ class WriteBlob final : public Operation {
       std::shared_ptr<DataNodeClient> client;
       uint32_t target;  // of its placement group
       uint32_t fragment;
+      NodeId node;
       BufferList bytes;
     };
     std::vector<Send> sends;
@@ -59,6 +60,8 @@ class WriteBlob final : public Operation {
   bool InGrace(Step* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void WakeAt(int64_t at_ms, Step* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Answer(absl::StatusOr<WrittenBlob> result, Step* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void OutlastBusyNodes(const PlacementGroup& group, uint32_t durable)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Not OK: the write has to end without success, and why.
   absl::Status WhyGiveUp(const PlacementGroup* group) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Targets that have no room, and not this blob either.
@@ -74,10 +77,10 @@ class WriteBlob final : public Operation {
   const CodeSpec* const spec_;
   const uint32_t length_;
   const int64_t started_ms_ = NowMs();
-  const int64_t deadline_ms_;
   const int64_t full_deadline_ms_;  // for nodes that are down, where others are full
 
   Mutex mu_;
+  int64_t deadline_ms_ ABSL_GUARDED_BY(mu_);
   bool admitted_ ABSL_GUARDED_BY(mu_) = false;
   BufferList bytes_ ABSL_GUARDED_BY(mu_);                     // until admitted
   std::vector<BufferList> fragments_ ABSL_GUARDED_BY(mu_);    // from then until answered

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/buffer.h"
+#include "common/disk/read_depth.h"
 #include "common/ids.h"
 #include "common/requester.h"
 #include "proto/datastore.pb.h"
@@ -29,7 +30,11 @@ struct DataNodeOptions {
   bool watch_disk = false;  // measure DataNodeStatus.disk_latency_ms, at one sync a second
   // An existing directory for the index, which nodes may share. Empty: it is in `directory`.
   std::string index_directory = {};
+  uint32_t read_depth = kHardDiskReadDepth;  // reads that the disk gets at once
 };
+
+// In every release, the message of UNAVAILABLE begins so if a read finds the disk's queue too long.
+inline constexpr char kNodeIsBusy[] = "data node busy: ";
 
 // Same calls and same promises as DataNodeClient (datastore/client/data_node_client.h).
 class DataNode {

@@ -27,10 +27,11 @@
 namespace openefs::datastore {
 namespace {
 
-// Reads that miss the page cache: two keep a disk busy while one is being checked.
-constexpr int kReaderThreads = 2;
 // Waiting reads hold no bytes yet; more than this is longer than any caller waits.
 constexpr size_t kMaxQueuedReads = 4096;
+// A read that has waited longer is refused, so that the disk does no work for a caller that has
+// left. It is half of the callers' timeout (remote_data_node_client.cc).
+constexpr int64_t kLongestReadWaitNs = 5'000'000'000;
 
 constexpr size_t kStoreIdBytes = 16;
 constexpr uint32_t kMaxListed = 10'000;
@@ -118,7 +119,7 @@ absl::Status LocalDataNode::Start() {
                                            writer_.get(), &metrics_);
   scrubber_ = std::make_unique<Scrubber>(absl::StrCat(node.directory, "/scrub_progress"),
                                          index_.get(), &segments_, reader_.get(), &metrics_);
-  pool_ = std::make_unique<WorkerPool>(kReaderThreads, kMaxQueuedReads);
+  pool_ = std::make_unique<WorkerPool>(static_cast<int>(node.read_depth), kMaxQueuedReads);
   if (node.watch_disk) probe_ = std::make_unique<DiskProbe>(options_.files, node.directory);
   if (node.watch_disk && index_place_.is_outside()) {
     index_probe_ = std::make_unique<DiskProbe>(options_.index_files, index_place_.directory);
@@ -245,13 +246,17 @@ void LocalDataNode::Get(FragmentId id, uint32_t offset, uint32_t length, const R
   auto callback =
       std::make_shared<absl::AnyInvocable<void(absl::StatusOr<Buffer>)>>(std::move(done));
   WorkerPool::Job job = [this, id, offset, length, started_ns, callback,
+                         queued_ns = options_.clock->MonotonicNs(),
                          found = std::move(found)](bool) mutable {
+    if (options_.clock->MonotonicNs() - queued_ns > kLongestReadWaitNs)
+      return (*callback)(
+          absl::UnavailableError(absl::StrCat(kNodeIsBusy, "the read has waited too long")));
     absl::StatusOr<Buffer> bytes = reader_->Read(id, offset, length, Index::Reach::kDisk, &found);
     CountGet(started_ns, bytes);
     (*callback)(std::move(bytes));
   };
   if (!pool_->Submit(job, requester, length))
-    (*callback)(absl::UnavailableError("data node busy: too many reads"));
+    (*callback)(absl::UnavailableError(absl::StrCat(kNodeIsBusy, "too many reads")));
 }
 
 void LocalDataNode::CountGet(int64_t started_ns, const absl::StatusOr<Buffer>& bytes) {

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "common/clock.h"
 #include "common/disk/disk_probe.h"
 #include "common/file_system.h"
 #include "common/mutex.h"
@@ -37,7 +38,8 @@ struct LocalDataNodeOptions {
   rocksdb::Env* index_disk = nullptr;           // as Index::Open takes it
   FileSystem* index_files = PosixFileSystem();  // for the free space and probe of index_directory
   size_t max_open_segments = SegmentFiles::DefaultMaxOpen();
-  bool maintain = true;  // compact and scrub in the background
+  bool maintain = true;                     // compact and scrub in the background
+  const Clock* clock = SystemClock::Get();  // for the age of queued reads
 };
 
 class LocalDataNode final : public DataNode {

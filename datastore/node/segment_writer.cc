@@ -63,7 +63,7 @@ SegmentWriter::~SegmentWriter() {
     MutexLock lock(mu_);
     stopping_ = true;
   }
-  work_.SignalAll();
+  work_->condition.SignalAll();
   thread_.join();
 }
 
@@ -89,7 +89,7 @@ void SegmentWriter::Submit(Work work, Done done) {
     }
   }
   if (!refused.ok()) return done(refused);
-  work_.Signal();
+  if (put == nullptr || !Turn::Defer(work_)) work_->condition.Signal();
 }
 
 void SegmentWriter::Run() {
@@ -100,6 +100,7 @@ void SegmentWriter::Run() {
     health_->write_timer().Begin(SystemClock::Get()->MonotonicMs());
     Commit(items);
     health_->write_timer().End(SystemClock::Get()->MonotonicMs());
+    const Turn one_reply_message;
     for (Item& item : items) item.done(item.result);
   }
 }
@@ -108,7 +109,7 @@ void SegmentWriter::Run() {
 std::vector<SegmentWriter::Item> SegmentWriter::Take() {
   std::vector<Item> items;
   MutexLock lock(mu_);
-  while (queue_.empty() && !stopping_) work_.Wait(mu_);
+  while (queue_.empty() && !stopping_) work_->condition.Wait(mu_);
   const uint64_t room = options_.segment_bytes - std::min(tail_, options_.segment_bytes);
   uint64_t limit = std::min(kMaxBatchBytes, room);
   // The first does not fit: there will be a new segment.

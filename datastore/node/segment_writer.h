@@ -18,6 +18,7 @@
 #include "common/file_system.h"
 #include "common/ids.h"
 #include "common/mutex.h"
+#include "common/turn.h"
 #include "datastore/node/disk_health.h"
 #include "datastore/node/index.h"
 #include "datastore/node/node_metrics.h"
@@ -106,6 +107,13 @@ class SegmentWriter {
     absl::Status result;
   };
 
+  // Wakes the writer when a thread has submitted all puts of one message, so that they share a
+  // sync.
+  struct Wakeup final : Deferred {
+    void OnTurnEnd() override { condition.Signal(); }
+    CondVar condition;
+  };
+
   void Run();
   std::vector<Item> Take();
   void Commit(std::vector<Item>& items);
@@ -136,7 +144,7 @@ class SegmentWriter {
   std::atomic<uint64_t> active_id_;
 
   Mutex mu_;
-  CondVar work_;
+  const std::shared_ptr<Wakeup> work_ = std::make_shared<Wakeup>();
   FairQueue<Item> queue_ ABSL_GUARDED_BY(mu_);
   uint64_t queued_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   bool stopping_ ABSL_GUARDED_BY(mu_) = false;

@@ -18,6 +18,8 @@ calls_advertise: 10.0.1.21:7002
 metrics_listen: 10.0.1.21:9102
 # The storage classes whose data it takes; all if left out.
 class: [standard, ia, archive]
+# Reads that the disk gets at once. 0: two on a hard disk, and 16 on any other.
+read_depth: 0
 # Files of the fragment log: 64 MiB. Space of the disk that is never used: 256 MiB.
 segment_bytes: 67108864
 reserve_bytes: 268435456

@@ -93,7 +93,10 @@ class Group {
   void Execute(SharedRequest request, size_t bytes, SegmentCallback done);
 
   // Between stopping the node and stopping the workers.
-  void DrainReads() { ready_reads_->Drain(); }
+  void DrainTurns() {
+    proposals_.Drain();
+    ready_reads_->Drain();
+  }
 
   // Background work, every fraction of a second on the service's thread: publishes depths, tells
   // the other replicas what this one's state came to and stops it if that was wrong; on the leader,

@@ -95,7 +95,7 @@ class Service final : public MetadataService {
     // that have passed their barrier by the workers.
     if (started_) node_->Stop();
     for (const auto* entry : groups_.AllHere()) entry->group->EndWaits();
-    for (const auto* entry : groups_.AllHere()) entry->group->DrainReads();
+    for (const auto* entry : groups_.AllHere()) entry->group->DrainTurns();
     if (workers_ != nullptr) workers_->Stop();
     // What waits in memory goes to the stores, so that a clean stop leaves nothing to replay.
     for (const auto* entry : groups_.AllHere()) (void)entry->group->WriteBack();

@@ -31,7 +31,7 @@ void ProposalQueue::Push(SharedRequest request, size_t bytes, Done done) {
     CountRefused(limit);
     return done(absl::UnavailableError("too many mutations are waiting"));
   }
-  Pump();
+  if (!pump_soon_->Defer()) Pump();
 }
 
 size_t ProposalQueue::queued() const {

@@ -18,6 +18,7 @@
 #include "common/fair_queue.h"
 #include "common/mutex.h"
 #include "common/random.h"
+#include "common/turn_end_call.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/machine/proposal.h"
 #include "metadata/service/commit_latency.h"
@@ -62,12 +63,19 @@ class ProposalQueue {
         clock_(clock),
         random_(random),
         unlogged_(unlogged) {}
+  ~ProposalQueue() { pump_soon_->Close(); }
 
   // This node begins to lead. Its entries say since when.
   void BeginTerm() { leading_since_ms_ = static_cast<uint64_t>(clock_->WallMs()); }
 
-  // `done` runs exactly once, on any thread, possibly inside the call. Any thread.
+  // `done` runs exactly once, on any thread, possibly inside the call. Any thread. What a thread
+  // pushes in one turn shares an entry.
   void Push(SharedRequest request, size_t bytes, Done done);
+  // Leaves nothing to the end of a turn from now on.
+  void Drain() {
+    pump_soon_->Close();
+    Pump();
+  }
 
   size_t queued() const;        // segments, with those in flight
   size_t queued_bytes() const;  // theirs
@@ -105,6 +113,7 @@ class ProposalQueue {
   const Clock* const clock_;
   RandomSource* const random_;
   UnloggedRows* const unlogged_;
+  const std::shared_ptr<TurnEndCall> pump_soon_ = std::make_shared<TurnEndCall>([this] { Pump(); });
 
   std::atomic<uint64_t> leading_since_ms_ = 0;
   uint64_t proposed_ = 0;  // numbers the entries; only while `proposing_`, or under mu_ otherwise

@@ -73,6 +73,13 @@ void GatedBlobs::Prefetch(datastore::BlobRange range) {
   gate_->Leave();
 }
 
+GatedBlobs::Presence GatedBlobs::PresenceOf(const BlobId& blob, uint32_t offset) {
+  if (!gate_->Enter()) return Presence::kAbsent;
+  const Presence presence = client_->PresenceOf(blob, offset);
+  gate_->Leave();
+  return presence;
+}
+
 void GatedBlobs::Delete(std::vector<BlobId>, absl::AnyInvocable<void(absl::Status)> done) {
   done(absl::PermissionDeniedError("only the metadata knows which blobs are garbage"));
 }

@@ -53,6 +53,7 @@ class GatedBlobs final : public datastore::BlobClient {
   void Read(datastore::BlobRange range,
             absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override;
   void Prefetch(datastore::BlobRange range) override;
+  Presence PresenceOf(const BlobId& blob, uint32_t offset) override;
   // Always refused: a front-end cannot know that nothing refers to a blob.
   void Delete(std::vector<BlobId> ids, absl::AnyInvocable<void(absl::Status)> done) override;
   void Repair(BlobId id, uint32_t blob_length, uint32_t mask,

@@ -12,16 +12,22 @@
 #include "common/crypto/stream_cipher.h"
 #include "common/mutex.h"
 #include "common/requester.h"
+#include "datastore/client/blob_client.h"
 #include "proto/metadata.pb.h"
 
-namespace openefs::datastore {
-class BlobClient;
-}
 namespace openefs::metadata {
 class MetadataClient;
 }
 
 namespace openefs::nfs4 {
+
+// What a READ finds when it arrives.
+struct ReadArrival {
+  datastore::BlobClient::Presence presence = datastore::BlobClient::Presence::kAbsent;
+  // The depth of its gate (server/traffic/scheduler.h), which bounds the window. 0: the gate is
+  // full, and nothing is fetched ahead of those who wait there.
+  uint64_t open_depth_bytes = UINT64_MAX;
+};
 
 // Who reads a file where. Any number of clients and files: a new one takes the place of an old one
 // that happens to be kept in the same slot, which then begins anew.
@@ -35,16 +41,19 @@ class ReadStreams {
   };
   // A READ of [offset, offset + count) of the file; `reader` tells clients and files apart. What
   // is worth fetching now, if the file is read from front to back: never the same bytes twice.
-  std::optional<Range> OnRead(uint64_t reader, uint64_t offset, uint32_t count);
+  std::optional<Range> OnRead(uint64_t reader, uint64_t offset, uint32_t count,
+                              ReadArrival arrival = {});
 
-  // How far ahead of a reader: what a disk gives in the time of a few round trips.
+  // How far ahead of a reader: at first what a disk gives in the time of a few round trips. The
+  // window grows while the reader waits for it, and shrinks when the cache does not keep it.
   static constexpr uint64_t kWindowBytes = uint64_t{4} << 20;
+  static constexpr uint64_t kMaxWindowBytes = uint64_t{32} << 20;
   // Limits and fairness count only what clients read. So no more than this many bytes are fetched
   // ahead for each byte that was read.
   static constexpr uint64_t kAheadPerByte = 4;
 
  private:
-  static constexpr size_t kStreams = 4096;   // that read at the same time; 32 bytes each
+  static constexpr size_t kStreams = 4096;   // that read at the same time; 40 bytes each
   static constexpr uint32_t kRunBefore = 2;  // READs that follow each other before it is a habit
   struct Stream {
     uint64_t reader = 0;
@@ -52,6 +61,7 @@ class ReadStreams {
     uint64_t asked = 0;   // up to where it was fetched ahead
     uint32_t run = 0;     // READs that followed their predecessor
     uint32_t credit = 0;  // bytes that may be fetched ahead, up to kWindowBytes
+    uint64_t window = kWindowBytes;
   };
   std::vector<Stream> streams_;
 };
@@ -66,7 +76,7 @@ class ReadAhead {
   // A READ of [offset, offset + count) of `file`, which goes on behind it. `key`: of its file
   // system's data. Never waits.
   void OnRead(const pb::Credentials& credentials, uint64_t client_id, const pb::FileRef& file,
-              uint64_t offset, uint32_t count, DataKey key);
+              uint64_t offset, uint32_t count, DataKey key, ReadArrival arrival = {});
 
  private:
   void Fetch(std::unique_ptr<pb::SegmentRequest> request, DataKey key, const Requester& requester);

@@ -13,6 +13,8 @@ namespace {
 // second at 10 ms.
 constexpr uint64_t kIoBytesPerCore = 4 << 20;
 constexpr uint64_t kMetadataCallsPerCore = 64;
+// Writes that have waited leave a deep gate four at a time, so that they share messages and syncs.
+constexpr uint64_t kWriteBatchBytes = 3 * ((1 << 20) + kItemCostBytes);
 
 Depths WithDefaultDepths(Depths depths) {
   const uint64_t cores = UsableProcessors();
@@ -47,6 +49,8 @@ Scheduler::Gate& Scheduler::GateOf(const Resource& resource) {
     const bool is_pool = !resource.metadata_of.has_value();
     found->second.room =
         static_cast<int64_t>(is_pool ? depths_.io_bytes : depths_.metadata_calls * kItemCostBytes);
+    if (is_pool && resource.writes && depths_.io_bytes > 2 * kWriteBatchBytes)
+      found->second.batch = kWriteBatchBytes;
   }
   return found->second;
 }
@@ -86,6 +90,12 @@ void Scheduler::Leave(Call* call, bool served, int64_t now_ns) {
   gate.Dispatch(now_ns);
 }
 
+uint64_t Scheduler::OpenDepth(const Resource& pool) {
+  MutexLock lock(mu_);
+  const auto gate = gates_.find(pool);
+  return gate == gates_.end() || gate->second.room > 0 ? depths_.io_bytes : 0;
+}
+
 void Scheduler::Tick(int64_t now_ns) {
   MutexLock lock(mu_);
   std::erase_if(gates_, [](const auto& each) { return each.second.file_systems.empty(); });
@@ -116,7 +126,8 @@ void Scheduler::Gate::Vacate(Call* call) {
 }
 
 void Scheduler::Gate::Dispatch(int64_t now_ns) {
-  while (room > 0 && !queue.empty()) {
+  if (room <= 0) return;
+  while (room > -batch && !queue.empty()) {
     Queued next = queue.Pop();
     if (!file_systems.at(next.call->requester.file_system).stalled) Occupy(next.call, now_ns);
     next.go();

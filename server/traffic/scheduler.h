@@ -63,6 +63,8 @@ class Scheduler {
   void Wait(Call* call, absl::AnyInvocable<void()> go, int64_t now_ns);
   // `served`: the resource has answered.
   void Leave(Call* call, bool served, int64_t now_ns);
+  // The depth of a pool's gate in bytes, or 0 while the gate is full.
+  uint64_t OpenDepth(const Resource& pool);
   // Frees the slots of overdue calls. Every 100 ms.
   void Tick(int64_t now_ns);
 
@@ -84,6 +86,7 @@ class Scheduler {
     void Dispatch(int64_t now_ns);
 
     int64_t room = 0;        // in cost. The last call to enter may overdraw it.
+    int64_t batch = 0;       // by how much more calls that have waited may overdraw it
     std::list<Call*> slots;  // oldest first
     FairQueue<Queued> queue;
     absl::flat_hash_map<uint64_t, FileSystem> file_systems;

@@ -69,7 +69,10 @@ class Ticket {
   boost::asio::awaitable<void> RepaySlot();
 
   bool changes_files() const { return changes_files_; }
-  bool has_queued() const { return has_queued_; }  // for a slot
+  // As Scheduler's, and 0 if the request has queued for any slot.
+  uint64_t OpenDepth(const Resource& pool) const {
+    return has_queued_ ? 0 : connection_.flow().scheduler().OpenDepth(pool);
+  }
   // For a request that would run without its turn. True: its client may not owe more turns
   // (Throttle::MayOwe), or might not when an earlier request of the connection asked. Wait then
   // lasts until its own are paid, and for one more.

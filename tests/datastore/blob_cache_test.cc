@@ -4,6 +4,8 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <numeric>
+#include <random>
 #include <thread>
 
 #include "datastore/client/piecewise_reads.h"
@@ -391,6 +393,94 @@ TEST_CASE("what is being fetched ahead is not fetched twice") {
     CHECK(held.size() == 4);
     for (auto& done : held) done(absl::UnavailableError(""));
   }
+}
+
+TEST_CASE("no byte is under way twice, whoever asks first") {
+  std::vector<absl::AnyInvocable<void(absl::StatusOr<BufferList>)>> held;
+  const auto cache = std::make_shared<BlobCache>(size_t{16} << 20);
+  const auto client = MakeCachingBlobClient(std::make_unique<HeldReads>(&held), cache);
+  constexpr uint32_t kBlob = 1 << 20, kHalf = kBlob / 2;
+  const std::string bytes = TestBytes(kBlob, 1);
+  const auto read = [&](uint32_t offset, uint32_t length) {
+    auto done = std::make_unique<Awaited<absl::StatusOr<BufferList>>>();
+    client->Read({Blob(1), kBlob, offset, length}, done->Callback());
+    return done;
+  };
+  const auto first = read(0, kHalf);
+  const auto inside = read(1'000, 5'000);
+  REQUIRE(held.size() == 1);
+  client->Prefetch({Blob(1), kBlob, 0, kBlob});
+  REQUIRE(held.size() == 2);
+  const auto across = read(kHalf / 2, kHalf);
+  REQUIRE(held.size() == 2);
+  CHECK(client->PresenceOf(Blob(1), kHalf) == BlobClient::Presence::kComing);
+
+  SECTION("each gets its own bytes") {
+    held[1](Pieces(bytes.substr(kHalf), 100'000));
+    CHECK_FALSE(across->Ready());
+    held[0](Pieces(bytes.substr(0, kHalf), 100'000));
+    CHECK(JoinPieces(first->Get().value()) == bytes.substr(0, kHalf));
+    CHECK(JoinPieces(inside->Get().value()) == bytes.substr(1'000, 5'000));
+    CHECK(JoinPieces(across->Get().value()) == bytes.substr(kHalf / 2, kHalf));
+    CHECK(JoinPieces(read(0, kBlob)->Get().value()) == bytes);
+    CHECK(held.size() == 2);
+    CHECK(client->PresenceOf(Blob(1), kHalf) == BlobClient::Presence::kCached);
+  }
+  SECTION("a loss in the fetch that a read has joined is not the read's loss") {
+    held.reserve(4);
+    held[0](absl::DataLossError("four fragments are gone"));
+    CHECK(absl::IsDataLoss(first->Get().status()));
+    REQUIRE(held.size() == 4);
+    held[2](Pieces(bytes.substr(1'000, 5'000), 100'000));
+    CHECK(JoinPieces(inside->Get().value()) == bytes.substr(1'000, 5'000));
+    held[3](absl::DataLossError("four fragments are gone"));
+    held[1](Pieces(bytes.substr(kHalf), 100'000));
+    CHECK(absl::IsDataLoss(across->Get().status()));
+  }
+}
+
+TEST_CASE("shuffled reads of packs fetch little more than they read") {
+  constexpr uint32_t kPack = 1 << 20, kFile = 16 << 10, kFilesOfPack = kPack / kFile;
+  constexpr uint32_t kPacks = 64;
+  const bool is_shuffled = GENERATE(true, false);
+  TestCluster cluster({});
+  const WrittenBlob pack = cluster.Write(TestBytes(kPack, 1)).value();
+  cluster.AwaitDurable(pack.id, 0b111'111);
+  // Every pack has the bytes of that one, and a read ends before it returns.
+  class OnePack final : public BlobClient {
+   public:
+    OnePack(TestCluster* cluster, WrittenBlob pack) : cluster_(cluster), pack_(pack) {}
+    void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
+    void Write(BufferList, BlobTarget,
+               absl::AnyInvocable<void(absl::StatusOr<WrittenBlob>)>) override {}
+    void Read(BlobRange range, absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override {
+      done(Pieces(cluster_->Read(pack_, range.offset, range.length).value(), kPack));
+    }
+    void Delete(std::vector<BlobId>, absl::AnyInvocable<void(absl::Status)>) override {}
+    void Repair(BlobId, uint32_t, uint32_t,
+                absl::AnyInvocable<void(absl::StatusOr<uint32_t>)>) override {}
+
+   private:
+    TestCluster* const cluster_;
+    const WrittenBlob pack_;
+  };
+  const auto client = MakeCachingBlobClient(std::make_unique<OnePack>(&cluster, pack),
+                                            std::make_shared<BlobCache>(kPacks * kPack / 4));
+  std::vector<uint32_t> files(kPacks * kFilesOfPack);
+  std::iota(files.begin(), files.end(), 0);
+  if (is_shuffled) std::shuffle(files.begin(), files.end(), std::mt19937(1));
+  for (const uint32_t file : files) {
+    client->Read({Blob(file / kFilesOfPack), kPack, file % kFilesOfPack * kFile, kFile},
+                 [](const absl::StatusOr<BufferList>& bytes) { REQUIRE(bytes.ok()); });
+  }
+  uint64_t fetched = 0;
+  int gets = 0;
+  for (int node = 0; node < 6; ++node) {
+    fetched += cluster.way(node).got_bytes();
+    gets += cluster.way(node).gets();
+  }
+  CHECK(fetched <= kPacks * kPack * 13 / 10);
+  if (!is_shuffled) CHECK(std::cmp_less(gets, files.size() / 4));  // whole packs
 }
 
 }  // namespace openefs::datastore

@@ -1,8 +1,10 @@
 // Large blobs are written by threads of the blob client, so that its callers' threads go on.
 #include <sched.h>
 
+#include <array>
 #include <atomic>
 #include <catch2/catch.hpp>
+#include <chrono>
 #include <thread>
 #include <utility>
 
@@ -41,6 +43,25 @@ TEST_CASE("blobs that wait for a coder are answered before their client is gone"
     }
   }
   CHECK(answered == kBlobs);
+}
+
+TEST_CASE("the puts of one turn share a sync") {
+  const TestDirectory directory;
+  LocalDataNodeOptions options = NodeOptions(directory.path());
+  options.node.node_id = 4'711;
+  const auto node = OpenNode(options);
+  const NodeMetrics metrics(options.node.node_id);
+  std::array<Awaited<absl::Status>, 4> done;
+  REQUIRE(Put(*node, Fragment(9), "bytes").ok());
+  {
+    const Turn message;
+    for (size_t i = 0; i < done.size(); ++i) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+      node->Put(Fragment(i), {Buffer::Copy("bytes")}, {}, done.at(i).Callback());
+    }
+    CHECK(metrics.batched.Value() == 1);
+  }
+  for (auto& each : done) CHECK(each.Get().ok());
 }
 
 }  // namespace openefs::datastore

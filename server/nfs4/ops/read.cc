@@ -189,9 +189,14 @@ bool GoesOn(const pb::ReadPlanResult& plan) {
   return in_blobs && plan.pieces_size() <= kMaxPieces && !plan.end_of_file();
 }
 
-// Read-ahead passes no gate, so it is only for a READ that found its gates open.
-bool HasQueued(const CompoundContext& context) {
-  return context.ticket != nullptr && context.ticket->has_queued();
+// Read-ahead passes no gate, so it is only for a READ that finds its gates open.
+ReadArrival ArrivalAt(const CompoundContext& context, const Piece& piece) {
+  const BlobId id = FromProto(piece.blob().id());
+  ReadArrival arrival{context.services->blobs().PresenceOf(id, piece.blob().blob_offset())};
+  if (context.ticket == nullptr) return arrival;
+  const Pool pool = {.storage_class = id.storage_class(), .zone = context.exported->zone};
+  arrival.open_depth_bytes = context.ticket->OpenDepth({.pool = pool});
+  return arrival;
 }
 
 void Meter(CompoundContext& context, const pb::ReadPlanResult& plan) {
@@ -210,6 +215,11 @@ awaitable<nfsstat4> Read::Finish(CompoundContext& context, const pb::OperationRe
                                  xdr::Writer& reply) {
   const pb::ReadPlanResult& plan = result.read_plan();
   if (!IsSane(plan, count_)) co_return NFS4ERR_SERVERFAULT;
+  if (GoesOn(plan)) {
+    context.services->read_ahead().OnRead(
+        context.credentials, context.requester.client, context.registers.current(), offset_, count_,
+        context.exported->data_key, ArrivalAt(context, *plan.pieces().rbegin()));
+  }
   BufferList bytes;
   nfsstat4 status = co_await Collect(context, plan, &bytes);
   // Blobs that were replaced stay for a minute. Who was so slow asks again where the data is.
@@ -217,11 +227,6 @@ awaitable<nfsstat4> Read::Finish(CompoundContext& context, const pb::OperationRe
   const bool is_old = context.services->clock().MonotonicMs() - planned_ms_ > kOldPlanMs;
   if (status == NFS4ERR_IO && is_old) status = NFS4ERR_DELAY;
   if (status != NFS4_OK) co_return status;
-  if (GoesOn(plan) && !HasQueued(context)) {
-    context.services->read_ahead().OnRead(context.credentials, context.requester.client,
-                                          context.registers.current(), offset_, count_,
-                                          context.exported->data_key);
-  }
   Load::Add(context.services->load().read_bytes, TotalBytes(bytes));
   Meter(context, plan);
   reply.Bool(plan.end_of_file());

@@ -295,5 +295,21 @@ TEST_CASE("an entry carries time, random bits and, where they matter, lapsed cli
   h.log[1].Apply();
 }
 
+TEST_CASE("what arrives in one message shares one entry") {
+  Harness h;
+  {
+    const Turn message;
+    for (uint32_t tag = 1; tag <= 4; ++tag) h.Push(tag);
+    SECTION("at the end of the turn") { CHECK(h.log.empty()); }
+    SECTION("or when the node stops") {
+      h.queue.Drain();
+      CHECK(h.log.size() == 1);
+    }
+  }
+  REQUIRE(h.log.size() == 1);
+  CHECK(h.log[0].entry.segments_size() == 4);
+  h.log[0].Apply();
+}
+
 }  // namespace
 }  // namespace openefs::metadata

@@ -174,4 +174,57 @@ TEST_CASE("what cannot be read ahead is no error, and is not waited for but at t
   CHECK(!hints.fetched.empty());
 }
 
+TEST_CASE("the window grows while the reader waits, up to the gate's depth") {
+  using Presence = datastore::BlobClient::Presence;
+  ReadStreams streams;
+  uint64_t next = 0;
+  uint64_t asked = 0;
+  const auto mib_ahead_after = [&](int reads, ReadArrival arrival) {
+    for (; reads > 0; --reads, next += kMiB) {
+      if (const Range range = streams.OnRead(7, next, kMiB, arrival)) asked = range->end;
+    }
+    return static_cast<int64_t>(asked - next) / int64_t{kMiB};
+  };
+  CHECK(mib_ahead_after(50, {Presence::kCached}) <= 4);
+  CHECK(mib_ahead_after(50, {Presence::kComing, 8 * kMiB}) == Approx(8).margin(1));
+  CHECK(mib_ahead_after(50, {Presence::kComing}) == Approx(32).margin(1));
+  CHECK(mib_ahead_after(50, {Presence::kAbsent}) <= 4);
+  CHECK(mib_ahead_after(50, {Presence::kComing, 0}) < 0);  // the gate is full
+}
+
+TEST_CASE("a blob that the window's end cuts is fetched whole") {
+  // Blobs of 1 MiB that begin half-way between the plans' borders.
+  class ShiftedBlobs final : public metadata::MetadataClient {
+    void Execute(std::unique_ptr<pb::SegmentRequest> request,
+                 metadata::SegmentCallback done) override {
+      auto response = std::make_unique<pb::SegmentResponse>();
+      for (const pb::Operation& operation : request->operations()) {
+        auto* plan = response->add_results()->mutable_read_plan();
+        for (const uint32_t half : {0, 1}) {
+          auto* piece = plan->add_pieces();
+          piece->set_length(kMiB / 2);
+          piece->mutable_blob()->mutable_id()->set_low(operation.read_plan().offset() / kMiB +
+                                                       half);
+          piece->mutable_blob()->set_blob_length(kMiB);
+          piece->mutable_blob()->set_blob_offset(half == 0 ? kMiB / 2 : 0);
+        }
+      }
+      done(std::move(response));
+    }
+  };
+  class FirstHints final : public openefs::testing::NoBlobs {
+   public:
+    void Prefetch(datastore::BlobRange range) override {
+      lengths.emplace(range.id.low, range.length);
+    }
+    std::map<uint64_t, uint32_t> lengths;
+  };
+  ShiftedBlobs metadata;
+  FirstHints hints;
+  ReadAhead ahead(&metadata, &hints);
+  for (uint64_t i = 0; i < 3; ++i) ahead.OnRead({}, 5, File(9), i * kMiB, kMiB, kKey);
+  CHECK(hints.lengths ==
+        std::map<uint64_t, uint32_t>{{3, kMiB / 2}, {4, kMiB}, {5, kMiB}, {6, kMiB}, {7, kMiB}});
+}
+
 }  // namespace openefs::nfs4

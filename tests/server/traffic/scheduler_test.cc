@@ -189,5 +189,21 @@ TEST_CASE("scheduler: the depth holds again once a stalled file system is served
   CHECK(scheduler.TryEnter(&calls.at(3), now_ns) == !served);
 }
 
+TEST_CASE("scheduler: writes that have queued leave a deep gate four at a time") {
+  Scheduler scheduler({.io_bytes = 8 * kLarge});
+  std::deque<Scheduler::Call> calls(24, {{.writes = true}, {1, 1}, kLarge});
+  int released = 0;
+  for (Scheduler::Call& call : calls) {
+    const auto go = [&released] { ++released; };
+    if (!scheduler.TryEnter(&call, 0)) scheduler.Wait(&call, go, 0);
+  }
+  std::vector<int> batches;
+  for (Scheduler::Call& call : calls) {
+    scheduler.Leave(&call, true, 0);
+    if (released > 0) batches.push_back(std::exchange(released, 0));
+  }
+  CHECK(batches == std::vector{4, 4, 4, 4});
+}
+
 }  // namespace
 }  // namespace openefs::traffic::device_model
