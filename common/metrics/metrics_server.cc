@@ -16,10 +16,13 @@
 #include <map>
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "common/assign_or_return.h"
 #include "common/clock.h"
 #include "common/metrics/gauge_table.h"
+#include "common/metrics/ipv6_forwarder.h"
 #include "common/metrics/readiness.h"
 #include "common/metrics/registry.h"
+#include "common/return_if_error.h"
 
 namespace openefs::metrics {
 namespace {
@@ -143,28 +146,34 @@ class ExposerServer final : public MetricsServer {
 
   int port() const override { return exposer_.GetListeningPorts().at(0); }
 
+  absl::Status ServeIpv6() {
+    OPENEFS_ASSIGN_OR_RETURN(ipv6_, StartIpv6Forwarder(static_cast<uint16_t>(port())));
+    return absl::OkStatus();
+  }
+
  private:
   const std::shared_ptr<AllMetrics> all_ = std::make_shared<AllMetrics>();
   const std::shared_ptr<Nothing> nothing_ = std::make_shared<Nothing>();
   const ProbeCallbacks callbacks_;
   prometheus::Exposer exposer_;  // its threads end before all_ does
+  std::unique_ptr<Ipv6Forwarder> ipv6_;
 };
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<MetricsServer>> StartMetricsServer(const std::string& address) {
-  std::vector<std::string> forms = {address};
-  // CivetWeb listens on both families at "+PORT", which fails on a kernel without IPv6.
-  if (absl::string_view port = address; absl::ConsumePrefix(&port, "[::]:"))
-    forms = {absl::StrCat("+", port), absl::StrCat("0.0.0.0:", port)};
-  for (const std::string& form : forms) {
-    try {
-      return std::make_unique<ExposerServer>(form);
-    } catch (const std::exception&) {  // its text says nothing about the address or the reason
-    }
+  absl::string_view port = address;
+  const bool is_dual_stack = absl::ConsumePrefix(&port, "[::]:");
+  std::unique_ptr<ExposerServer> server;
+  try {
+    server =
+        std::make_unique<ExposerServer>(is_dual_stack ? absl::StrCat("0.0.0.0:", port) : address);
+  } catch (const std::exception&) {  // its text says nothing about the address or the reason
+    return absl::UnavailableError(
+        absl::StrCat("cannot serve metrics on ", address, ": not a free local address"));
   }
-  return absl::UnavailableError(
-      absl::StrCat("cannot serve metrics on ", address, ": not a free local address"));
+  if (is_dual_stack) OPENEFS_RETURN_IF_ERROR(server->ServeIpv6());
+  return server;
 }
 
 bool WasScrapedWithin(int64_t ms) {

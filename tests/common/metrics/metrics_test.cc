@@ -132,6 +132,18 @@ TEST_CASE("an address in use or unusable is one clear error") {
   }
 }
 
+TEST_CASE("a server on [::] answers over IPv4 and IPv6, and gives both ports back") {
+  auto server = StartMetricsServer("[::]:0").value();
+  const int port = server->port();
+  CHECK(Has(HttpGet(port, "/healthz"), "200 OK"));
+  // More requests than may be open at once, so each must have freed its place.
+  for (int i = 0; i < 40; ++i) REQUIRE(Has(HttpGet(port, "/healthz", AF_INET6), "200 OK"));
+  CHECK(Has(HttpGet(port, "/metrics", AF_INET6), "process_resident_memory_bytes "));
+  server.reset();
+  CHECK(HttpGet(port, "/healthz", AF_INET6).empty());
+  CHECK(StartMetricsServer("[::]:" + std::to_string(port)).ok());
+}
+
 TEST_CASE("a stopped server gives its port back") {
   auto first = StartMetricsServer("127.0.0.1:0");
   REQUIRE(first.ok());
