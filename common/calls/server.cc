@@ -5,6 +5,7 @@
 #include <grpcpp/server_builder.h>
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <memory>
 #include <string>
@@ -381,7 +382,8 @@ class GrpcServer final : public Server {
     if (server_ == nullptr) return;
     accepted_->Stop();
     listener_ = nullptr;
-    server_->Shutdown();
+    // No call is left. gRPC would wait for each connected peer to acknowledge its GOAWAY.
+    server_->Shutdown(std::chrono::system_clock::now() + std::chrono::milliseconds(kFlushMs));
     accepted_->AwaitPorts();
     server_ = nullptr;
   }
