@@ -119,9 +119,11 @@ class ChannelCore final : public StreamOwner,
 
   // gRPC dials again and again for as long as a stub lives, but not before its first call.
   void RenewStub() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    // With several addresses, gRPC gets the time to find the peer at a later one.
+    const int64_t wait_ms = target_.find(',') == std::string::npos ? 0 : kFirstConnectMs;
     stub_.emplace(MakeGrpcChannel(
         target_, peer_, [met_ms = met_ms_] { *met_ms = SystemClock::Get()->MonotonicMs(); },
-        [weak = weak_from_this()] { Later(weak, 0, &ChannelCore::OnOtherNode); }));
+        [weak = weak_from_this(), wait_ms] { Later(weak, wait_ms, &ChannelCore::OnOtherNode); }));
   }
   void FollowAddress() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void FollowAddressAgain();
