@@ -140,9 +140,10 @@ void FetchFragments::FindLate(const PlacementGroup& group) {
 }
 
 // A rebuild would then bring k fetches in the place of each that is refused.
-bool FetchFragments::IsRefusedByOverload(const PlacementGroup& group) const {
-  return std::ranges::any_of(slots_, [&](const Slot& slot) {
-    return slot.busy && context_->loads.AreOthersOverloaded(group, slot.node, NowMs());
+bool FetchFragments::IsRefusedByOverload(const PlacementGroup& group) {
+  return std::ranges::any_of(slots_, [&](Slot& slot) {
+    return std::exchange(slot.busy, false) &&
+           context_->loads.AreOthersOverloaded(group, slot.node, NowMs());
   });
 }
 
@@ -290,7 +291,6 @@ void FetchFragments::Ask(const PlacementGroup& group, uint32_t index, const Colu
   slot.node = HolderOf(group, index).node_id;
   slot.judge_at_ms = slot.sent_ms + hedge_ms_;
   slot.late = false;
-  slot.busy = false;
   slot.store_id = HolderOf(group, index).store_id;
   slot.misplaced = misplaced_.holders.contains(index);
   slot.ask = ++last_ask_;

@@ -64,7 +64,7 @@ class FetchFragments final : public Operation {
     NodeId node = 0;          // that was asked last
     int64_t judge_at_ms = 0;  // when to look whether it is late
     bool late = false;
-    bool busy = false;     // the node has refused it for its long queue
+    bool busy = false;     // the node has just refused it for its long queue
     uint64_t ask = 0;      // tells the answer to this question from those to earlier ones
     std::string store_id;  // where it was asked for last
     int failures = 0;      // in a row, but for lost
@@ -132,7 +132,7 @@ class FetchFragments final : public Operation {
   uint32_t MissingMask() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   int LostCount(const PlacementGroup* group) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void FindLate(const PlacementGroup& group) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool IsRefusedByOverload(const PlacementGroup& group) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool IsRefusedByOverload(const PlacementGroup& group) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OutlastBusyNodes() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // The part of `columns` that fragment `index` stores.
   ColumnRange Stored(uint32_t index, const ColumnRange& columns) const;
