@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/shards.h"
+#include "metadata/client/legacy_paths.h"
 
 namespace openefs::control {
 namespace {
@@ -21,7 +22,8 @@ bool LiesIn(const GroupLayout& layout, NodeId node, const std::string& zone) {
 // A migration adds work and a pause, so it waits for repairs and maintenance to end.
 bool IsAtRest(const GroupLayout& layout, const GroupLayout::Group& group) {
   const auto is_sound = [&layout](NodeId node) {
-    return layout.nodes.contains(node) && layout.nodes.at(node).stable;
+    return layout.nodes.contains(node) && layout.nodes.at(node).stable &&
+           !layout.nodes.at(node).low_space;
   };
   return group.leader != 0 && !group.pinned && group.record.leaving().empty() &&
          std::ranges::all_of(group.record.nodes(), is_sound);
@@ -85,25 +87,28 @@ bool FileSystemAffinity::HasMisplaced() const {
       misplaced_, [this](const auto& each) { return each.second.seen_ms == observed_ms_; });
 }
 
-FileSystemAffinity::Plan FileSystemAffinity::Choose(const GroupLayout& layout,
-                                                    const pb::ClusterState& state, int64_t after_ms,
-                                                    uint64_t cluster_ms) const {
-  Plan plan;
+std::optional<FileSystemAffinity::Move> FileSystemAffinity::Choose(const GroupLayout& layout,
+                                                                   const pb::ClusterState& state,
+                                                                   int64_t after_ms,
+                                                                   uint64_t cluster_ms) const {
   for (const pb::FileSystem& fs : state.file_systems()) {
-    if (HasMigratedWithin(fs, kPauseMs, cluster_ms)) return plan;
+    if (HasMigratedWithin(fs, kPauseMs, cluster_ms)) return std::nullopt;
   }
+  // File systems that are mounted by path are reachable only while they share a group.
+  const std::map<FileSystemId, std::string> paths = metadata::LegacyPaths(state);
+  std::optional<Move> move;
   for (const pb::FileSystem& fs : state.file_systems()) {
     const auto found = misplaced_.find(fs.fs_id());
     if (found == misplaced_.end() || HasMigratedWithin(fs, kRestMs, cluster_ms)) continue;
+    if (paths.size() > 1 && paths.contains(fs.fs_id())) continue;
     const Misplaced& misplaced = found->second;
     if (misplaced.seen_ms != observed_ms_ || misplaced.busy_ms < after_ms) continue;
     const GroupLayout::Group& from = layout.groups.at(fs.groups(0));
     if (!IsAtRest(layout, from) || !HasReplicaIn(layout, from, misplaced.zone)) continue;
-    if (const GroupId to = FindGroup(layout, from, misplaced.zone); to != 0)
-      return {Move{fs.fs_id(), to, misplaced.zone}};
-    plan.lacks_group = true;
+    move = Move{fs.fs_id(), FindGroup(layout, from, misplaced.zone), misplaced.zone};
+    if (move->to != 0) break;
   }
-  return plan;
+  return move;
 }
 
 // The best group is led in the zone for its own clients. An idle one follows the file system.

@@ -23,12 +23,8 @@ class FileSystemAffinity {
 
   struct Move {
     FileSystemId fs_id = 0;
-    GroupId to = 0;
+    GroupId to = 0;  // 0: no group fits
     std::string zone;
-  };
-  struct Plan {
-    std::optional<Move> move;
-    bool lacks_group = false;  // a file system would move if its zone had a group
   };
 
   // LeaderAffinity has observed `layout`. `views` are the leaders'. `now_ms` is monotonic.
@@ -40,8 +36,8 @@ class FileSystemAffinity {
 
   // For a file system that has been busy far from its leader for `after_ms`. `cluster_ms` is the
   // system group's time.
-  Plan Choose(const GroupLayout& layout, const pb::ClusterState& state, int64_t after_ms,
-              uint64_t cluster_ms) const;
+  std::optional<Move> Choose(const GroupLayout& layout, const pb::ClusterState& state,
+                             int64_t after_ms, uint64_t cluster_ms) const;
 
   // The file system cannot move now. Its time counts from the beginning again.
   void Postpone(FileSystemId fs_id) { misplaced_.erase(fs_id); }

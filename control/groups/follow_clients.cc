@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
 #include "common/log.h"
+#include "common/return_if_error.h"
 #include "control/groups/migration.h"
 #include "control/records/system_client.h"
 #include "control/records/typed_records.h"
@@ -42,18 +44,35 @@ absl::Status CheckIsSmall(JobContext& context, FileSystemId fs_id) {
   return absl::FailedPreconditionError("it is too large to migrate automatically");
 }
 
+// An unfinished copy would hold its space, and keep all other migrations waiting.
+absl::Status GiveUpCopiesWithoutRoom(JobContext& context, const GroupLayout& layout) {
+  for (const pb::FileSystem& fs : context.cluster->file_systems()) {
+    if (!fs.has_migration() || fs.migration().step() != pb::Migration::COPYING) continue;
+    const auto leader = layout.nodes.find(layout.groups.at(fs.migration().to()).leader);
+    if (leader == layout.nodes.end() || !leader->second.low_space) continue;
+    const std::string why = absl::StrCat("metadata node ", leader->first, " is low on space");
+    OPENEFS_RETURN_IF_ERROR(GiveUpMigration(context.metadata, fs, why).status());
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<bool> FollowClients(JobContext& context, const GroupLayout& layout,
                                    uint64_t cluster_ms, FileSystemAffinity& affinity) {
+  OPENEFS_RETURN_IF_ERROR(GiveUpCopiesWithoutRoom(context, layout));
   if (!affinity.HasMisplaced()) return false;
   OPENEFS_ASSIGN_OR_RETURN(const int64_t after_ms, ReadMigrateAfterMs(context));
   if (after_ms == 0) return false;
-  const auto [move, lacks_group] = affinity.Choose(layout, *context.cluster, after_ms, cluster_ms);
-  if (!move.has_value()) return lacks_group;
+  const auto move = affinity.Choose(layout, *context.cluster, after_ms, cluster_ms);
+  if (!move.has_value()) return false;
 
-  affinity.Postpone(move->fs_id);
   absl::Status begun = CheckIsSmall(context, move->fs_id);
+  if (begun.ok() && move->to == 0) {
+    if (!HasGroupPerZone(layout)) return true;
+    begun = absl::FailedPreconditionError("no group is idle or led for clients in that zone");
+  }
+  affinity.Postpone(move->fs_id);
   if (begun.ok()) begun = BeginMigration(context.metadata, move->fs_id, move->to).status();
   const auto fs =
       std::ranges::find(context.cluster->file_systems(), move->fs_id, &pb::FileSystem::fs_id);

@@ -164,7 +164,8 @@ class Planner {
     }
     const size_t nodes = absl::c_count_if(
         layout_.nodes, [](const auto& node) { return node.second.state == State::kUp; });
-    if (layout_.wants_group_per_zone && replicas == kZones && groups < kZones) return true;
+    if (layout_.wants_group_per_zone && replicas == kZones && !HasGroupPerZone(layout_))
+      return true;
     return room < kSpareRoom || (grows && nodes > replicas && groups < nodes);
   }
 
@@ -312,6 +313,11 @@ bool IsSettled(const pb::MetadataNodeStatus::Group& view) {
 }
 
 }  // namespace
+
+bool HasGroupPerZone(const GroupLayout& layout) {
+  const auto is_usual = [](const auto& each) { return each.second.record.replicas() == kZones; };
+  return absl::c_count_if(layout.groups, is_usual) >= kZones;
+}
 
 std::vector<pb::MetadataGroup> PlanGroups(GroupLayout layout) {
   return Planner(std::move(layout)).Plan();

@@ -26,7 +26,8 @@ struct GroupLayout {
     std::string az;
     State state = State::kUp;
     uint64_t free_bytes = UINT64_MAX;
-    bool stable = true;  // it has had no fault lately
+    bool stable = true;      // it has had no fault lately
+    bool low_space = false;  // the groups that it leads take no migrated rows
   };
   struct Group {
     pb::MetadataGroup record;
@@ -47,6 +48,9 @@ struct GroupLayout {
   std::map<GroupId, Group> groups;    // with the first, whose replicas never move
   bool wants_group_per_zone = false;  // a group's file systems have their clients in several zones
 };
+
+// Whether there are as many groups of three replicas as there are zones.
+bool HasGroupPerZone(const GroupLayout& layout);
 
 // The records that are to be made or changed now. No zone gets more than a third of a group.
 std::vector<pb::MetadataGroup> PlanGroups(GroupLayout layout);

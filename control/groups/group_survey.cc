@@ -98,7 +98,9 @@ GroupLayout GroupSurvey::Take(const MetadataNodes& nodes, const pb::ClusterState
     layout.nodes[id] = {nodes.AzOf(id), draining.contains(id)
                                             ? State::kDrains
                                             : Judge(nodes, id, system.leader(), state.map())};
-    if (nodes.nodes().contains(id)) layout.nodes[id].free_bytes = nodes.nodes().at(id).free_bytes();
+    if (!nodes.nodes().contains(id)) continue;
+    layout.nodes[id].free_bytes = nodes.nodes().at(id).free_bytes();
+    layout.nodes[id].low_space = nodes.nodes().at(id).low_space();
   }
   pb::MetadataGroup& first = layout.groups[kFirstNamespaceGroup].record;
   first.set_id(kFirstNamespaceGroup);

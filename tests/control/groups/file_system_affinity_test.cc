@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_format.h"
 #include "control/groups/leader_affinity.h"
 #include "metadata/service/leader_hints.h"
 
@@ -41,6 +42,10 @@ class ZonalFileSystems {
   }
 
   NodeId LeaderOf(FileSystemId fs_id) { return layout.groups.at(Record(fs_id).groups(0)).leader; }
+
+  void MountByPath(FileSystemId fs_id) {
+    Record(fs_id).set_name(absl::StrFormat("fs-%016x0", fs_id));
+  }
 
   GroupLayout layout;
   std::map<FileSystemId, Rates> rates;
@@ -111,13 +116,13 @@ class ZonalFileSystems {
     }
     file_systems_.Observe(views, observed, now_ms);
     const auto cluster_ms = static_cast<uint64_t>(clock_.WallMs());
-    const auto plan = file_systems_.Choose(observed, state_, int64_t{kAfterS} * 1'000, cluster_ms);
-    observed.wants_group_per_zone = plan.lacks_group;
+    const auto move = file_systems_.Choose(observed, state_, int64_t{kAfterS} * 1'000, cluster_ms);
+    observed.wants_group_per_zone = move.has_value() && move->to == 0;
     for (const pb::MetadataGroup& record : PlanGroups(observed)) Form(record);
-    if (!plan.move.has_value()) return;
-    file_systems_.Postpone(plan.move->fs_id);
-    Record(plan.move->fs_id).set_groups(0, plan.move->to);
-    Record(plan.move->fs_id).set_last_migration_ms(cluster_ms);
+    if (!move.has_value() || move->to == 0) return;
+    file_systems_.Postpone(move->fs_id);
+    Record(move->fs_id).set_groups(0, move->to);
+    Record(move->fs_id).set_last_migration_ms(cluster_ms);
     ++migrations;
   }
 
@@ -152,6 +157,12 @@ TEST_CASE("a file system does not migrate where that gains nothing, or is not sa
   SECTION("it is hardly used") { zones.rates[2] = {0, 5, 0}; }
   SECTION("a node is down") {
     zones.layout.nodes.at(3).state = GroupLayout::Node::State::kTakesNothing;
+  }
+  SECTION("a disk is low on space") { zones.layout.nodes.at(3).low_space = true; }
+  SECTION("it is mounted by its path") { zones.MountByPath(2); }
+  SECTION("it is the oldest, and another is mounted by its path") {
+    zones.rates = {{1, {0, 20, 0}}, {2, {30, 0, 0}}};
+    zones.MountByPath(2);
   }
   SECTION("a disk has no room for a second copy") {
     zones.layout.groups.at(1).store_bytes = 1'000;
