@@ -5,7 +5,6 @@
 #include <grpcpp/server_builder.h>
 
 #include <algorithm>
-#include <chrono>
 #include <map>
 #include <memory>
 #include <string>
@@ -25,6 +24,7 @@
 #include "common/calls/reflection.h"
 #include "common/calls/revocation_list.h"
 #include "common/calls/security.h"
+#include "common/calls/socket_cookie.h"
 #include "common/calls/stream.h"
 #include "common/check.h"
 #include "common/clock.h"
@@ -80,8 +80,10 @@ class Accepted final : public StreamOwner,
     MutexLock lock(mu_);
     return streams_.size();
   }
-  // Waits for the replies that handlers owe, and a moment for peers to take them.
+  // Waits for the replies that handlers owe, and a moment for peers to take them. Cancels the rest.
   void Stop();
+  // After Stop: waits until all calls have ended.
+  void AwaitCalls();
   // Once gRPC's server is shut down: waits until no port needs it any more.
   void AwaitPorts();
 
@@ -350,6 +352,10 @@ void Accepted::Stop() {
   for (const auto& stream : Streams()) stream->Cancel();
   MutexLock lock(mu_);
   for (AskedCall* call : asked_calls_) call->Cancel();
+}
+
+void Accepted::AwaitCalls() {
+  MutexLock lock(mu_);
   while (!IsEmpty()) changed_.Wait(mu_);
 }
 
@@ -382,8 +388,12 @@ class GrpcServer final : public Server {
     if (server_ == nullptr) return;
     accepted_->Stop();
     listener_ = nullptr;
-    // No call is left. gRPC would wait for each connected peer to acknowledge its GOAWAY.
-    server_->Shutdown(std::chrono::system_clock::now() + std::chrono::milliseconds(kFlushMs));
+    // gRPC closes no connection while a write is blocked, as one to a dead host is for 15 minutes.
+    Timers::Get().RunAfter(kFlushMs, [cookies = std::move(cookies_)] {
+      for (const auto& [socket, cookie] : cookies) CutSocket(socket, cookie);
+    });
+    accepted_->AwaitCalls();
+    server_->Shutdown();
     accepted_->AwaitPorts();
     server_ = nullptr;
   }
@@ -394,6 +404,7 @@ class GrpcServer final : public Server {
   std::shared_ptr<Poller> poller_;
   std::unique_ptr<grpc::Server> server_;
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
+  std::map<int, uint64_t> cookies_;  // of each descriptor's last connection; the listener's thread
   std::unique_ptr<Listener> listener_;
   int port_ = 0;
 };
@@ -415,6 +426,7 @@ absl::Status GrpcServer::Start(const std::string& address) {
   listener_ = *std::move(listener);
   port_ = listener_->port();
   listener_->Start(accepted_->unproven(), [this](int connection) {
+    cookies_[connection] = CookieOf(connection);
     grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters taken;
     taken.fd = connection;
     acceptor_->HandleNewConnection(&taken);

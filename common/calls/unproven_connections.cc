@@ -1,10 +1,8 @@
 #include "common/calls/unproven_connections.h"
 
-#include <fcntl.h>
 #include <netdb.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
 
@@ -12,6 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "common/calls/peer_rights.h"
+#include "common/calls/socket_cookie.h"
 #include "common/host_port.h"
 
 namespace openefs::calls {
@@ -24,13 +23,6 @@ size_t MostUnproven() {
   rlimit limit{.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
   (void)::getrlimit(RLIMIT_NOFILE, &limit);
   return std::clamp<rlim_t>(limit.rlim_cur / 4, 1, kMostUnproven);
-}
-
-// 0: the descriptor is no socket now.
-uint64_t CookieOf(int socket) {
-  uint64_t cookie = 0;
-  socklen_t size = sizeof cookie;
-  return ::getsockopt(socket, SOL_SOCKET, SO_COOKIE, &cookie, &size) == 0 ? cookie : 0;
 }
 
 // The kernel and gRPC differ in how they write an interface, and IPv4 on a socket of IPv6.
@@ -55,15 +47,6 @@ bool FindPeer(int socket, std::string* host, std::string* port) {
   *host = PlainHost(host_text);
   *port = port_text;
   return true;
-}
-
-// gRPC may close the descriptor at any time, and another connection get its number. A copy stays
-// what it is.
-void Cut(int socket, uint64_t cookie) {
-  const int copy = CookieOf(socket) == cookie ? ::fcntl(socket, F_DUPFD_CLOEXEC, 0) : -1;
-  if (copy < 0) return;
-  if (CookieOf(copy) == cookie) (void)::shutdown(copy, SHUT_RDWR);
-  ::close(copy);
 }
 
 }  // namespace
@@ -115,7 +98,7 @@ void UnprovenConnections::CutOne() {
   });
   const Connection& oldest = most->second.front();
   if (!HasLeft(most->first, oldest)) {
-    Cut(oldest.socket, oldest.cookie);
+    CutSocket(oldest.socket, oldest.cookie);
     ReportCutPeer(absl::StrCat(most->first, " port ", oldest.port));
   }
   most->second.pop_front();
