@@ -74,6 +74,8 @@ void AddPodOptions(CLI::App& command, PodOptions* options) {
   command.add_option("--pod", options->pod, "Name of this pod and of its Service")->required();
   command.add_option("--disk", options->disks, "Name of a data disk below /disks; repeat for each")
       ->required();
+  command.add_flag("--mirror", options->has_mirror,
+                   "Mirror the metadata on the first disk, which its container must mount");
 }
 
 std::string StatefulSetOf(const PodOptions& options) {
@@ -133,7 +135,8 @@ absl::Status WritePodConfigs(const PodOptions& options) {
     if (role.config.role == Role::kDataNode) continue;
     RoleConfig config = role.config;
     // It is used only while this pod is the only voter.
-    if (config.role == Role::kMetadata) config.mirror_dir = PodMirrorDirectory(options);
+    if (config.role == Role::kMetadata && options.has_mirror)
+      config.mirror_dir = PodMirrorDirectory(options);
     const bool is_stopped = config.role == Role::kMetadata && IsMetadataStopped(options);
     OPENEFS_RETURN_IF_ERROR(WritePodConfig(role.name, config, is_stopped ? kStoppedSuffix : ""));
   }

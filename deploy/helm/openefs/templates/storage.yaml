@@ -105,6 +105,7 @@ spec:
           command: [openefs, kubernetes, prepare-pod]
           args:
             - --pod=$(POD)
+            - --mirror
             {{- range $disks }}
             - --disk={{ .name }}
             {{- end }}
@@ -191,6 +192,7 @@ spec:
           command: [openefs, kubernetes, agent]
           args:
             - --pod=$(POD)
+            - --mirror
             {{- range $disks }}
             - --disk={{ .name }}
             {{- end }}
