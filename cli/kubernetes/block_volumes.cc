@@ -114,8 +114,9 @@ absl::Status CheckClaimSize(const std::string& name, const boost::json::value& c
   // Kubernetes lets a request be lowered that the cloud has not granted.
   const std::string has = std::min(request, TextAt(claim, "/status/capacity/storage"), IsSmaller);
   if (IsSmaller(size, has)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(value, ": the claim ", name, " has ", has, ", and cannot shrink to ", size));
+    return absl::FailedPreconditionError(absl::StrCat(value, ": the claim ", name, " has ", has,
+                                                      ", and cannot shrink to ", size,
+                                                      ". To keep it, add --set ", value, "=", has));
   }
   if (can_expand || !IsSmaller(request, size)) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
@@ -169,6 +170,7 @@ absl::Status CheckBlockVolumes(const std::string& name, const BlockVolumeOptions
   }
   for (const auto& [claim, size] : sizes) {
     if (!present.claims.contains(claim)) continue;
+    if (wanted.keeps_larger && IsSmaller(size, RequestOf(present.claims.at(claim)))) continue;
     OPENEFS_RETURN_IF_ERROR(CheckClaimSize(claim, present.claims.at(claim), size, can_expand));
   }
   return absl::OkStatus();

@@ -16,6 +16,7 @@ struct BlockVolumeOptions {
   size_t pods = 1;
   std::string state_size;  // quantities of Kubernetes, such as 20Gi
   std::string data_size;
+  bool keeps_larger = false;  // a claim that is larger than that is no error
 };
 
 // What a release has, by the names of the claims.

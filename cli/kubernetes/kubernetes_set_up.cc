@@ -174,6 +174,8 @@ void AddKubernetesSetUpCommand(CLI::App& kubernetes, int* exit_code) {
   set_up->add_option("--storage-class", volumes.storage_class, "Use block volumes of this class")
       ->needs(set_up->add_option("--state-size", volumes.state_size, "Of each metadata volume"))
       ->needs(set_up->add_option("--data-size", volumes.data_size, "Of each data volume"));
+  set_up->add_flag("--keep-larger", volumes.keeps_larger,
+                   "Accept block volumes that are larger than these sizes");
   set_up->add_option("--pods", volumes.pods, "Number of pods on block volumes")
       ->check(CLI::IsMember({1, 3}));
   set_up->add_option("--settings", options->settings,

@@ -1,5 +1,6 @@
 """The chart on a cloud's block volumes, operated as the manual says. The script `chart` runs it."""
 
+import json
 import re
 import shutil
 import sys
@@ -125,9 +126,22 @@ class OnePod(VolumeCase):
         self.assert_refused("--set image.tag=0.2.0", "this release has block volumes")
         self.assert_refused("--reuse-values --set volumes.data=1Gi", "cannot shrink to 1Gi")
         self.assert_refused("--reuse-values --set volumes.storageClass=other", "the data is on volumes of do-block-storage")
+        self.terminal.type(UPGRADE + "--reuse-values --set volumes.state=21Gi")
+        self.terminal.type("helm rollback openefs -n openefs")
+        self.assert_refused("--reuse-values", "add --set volumes.state=21Gi")
+        self.terminal.type(UPGRADE + "--reuse-values --set volumes.state=21Gi")
+        self.check("a rollback keeps an enlarged volume")
         self.paste("On block volumes", 1, {"1Ti": "3Gi"})
         self.pods = 3
         self.check("one pod grows to three")
+        refused = self.terminal.type("helm rollback openefs -n openefs", check=False)
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn("in progress", self.terminal.type(UPGRADE + "--reuse-values", check=False).stdout)
+        history = json.loads(self.terminal.type("helm history openefs -n openefs -o json").stdout)
+        deployed, = (each["revision"] for each in history if each["status"] == "deployed")
+        self.terminal.type(f"helm rollback openefs {deployed} -n openefs")
+        self.terminal.type(UPGRADE + "--reuse-values")
+        self.check("a refused rollback is cleared")
         self.nodes.switch_off(self.node_of("openefs-0"))
         self.check_writer("they survive the first", "openefs-1")
 

@@ -72,5 +72,12 @@ nodeAffinity:
 {{- if .Values.nodes }}{{ $affinity = include "openefs.listedNodes" . }}{{ end }}
 {{- end }}
 {{- end }}
-{{- include "openefs.hook" (dict "root" . "component" "set-up" "hook" "pre-install,pre-upgrade,pre-rollback" "args" $args "volumes" $volumes "affinity" $affinity "rules" (include "openefs.setUpRules" .) "clusterRules" (include "openefs.setUpClusterRules" .)) }}
+{{- $job := dict "root" . "command" "set-up" "volumes" $volumes "affinity" $affinity "rules" (include "openefs.setUpRules" .) "clusterRules" (include "openefs.setUpClusterRules" .) }}
+{{- if include "openefs.hasVolumes" . }}
+{{- include "openefs.hook" (merge (dict "component" "set-up" "hook" "pre-install,pre-upgrade" "args" $args) $job) }}
+{{- /* A rollback brings the sizes from before an enlargement, and nobody can correct them. */}}
+{{ include "openefs.hook" (merge (dict "component" "roll-back" "hook" "pre-rollback" "args" (append $args "--keep-larger")) $job) }}
+{{- else }}
+{{- include "openefs.hook" (merge (dict "component" "set-up" "hook" "pre-install,pre-upgrade,pre-rollback" "args" $args) $job) }}
+{{- end }}
 {{- end }}
