@@ -118,6 +118,11 @@ class ThreePods(VolumeCase):
 
 
 class OnePod(VolumeCase):
+    def deployed_revision(self):
+        history = json.loads(self.terminal.type("helm history openefs -n openefs -o json").stdout)
+        deployed, = (each["revision"] for each in history if each["status"] == "deployed")
+        return deployed
+
     def test_it_moves_and_grows(self):
         self.install_on_volumes(1)
         self.start_writer()
@@ -126,8 +131,9 @@ class OnePod(VolumeCase):
         self.assert_refused("--set image.tag=0.2.0", "this release has block volumes")
         self.assert_refused("--reuse-values --set volumes.data=1Gi", "cannot shrink to 1Gi")
         self.assert_refused("--reuse-values --set volumes.storageClass=other", "the data is on volumes of do-block-storage")
+        before = self.deployed_revision()
         self.terminal.type(UPGRADE + "--reuse-values --set volumes.state=21Gi")
-        self.terminal.type("helm rollback openefs -n openefs")
+        self.terminal.type(f"helm rollback openefs {before} -n openefs")
         self.assert_refused("--reuse-values", "add --set volumes.state=21Gi")
         self.terminal.type(UPGRADE + "--reuse-values --set volumes.state=21Gi")
         self.check("a rollback keeps an enlarged volume")
@@ -137,9 +143,7 @@ class OnePod(VolumeCase):
         refused = self.terminal.type("helm rollback openefs -n openefs", check=False)
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("in progress", self.terminal.type(UPGRADE + "--reuse-values", check=False).stdout)
-        history = json.loads(self.terminal.type("helm history openefs -n openefs -o json").stdout)
-        deployed, = (each["revision"] for each in history if each["status"] == "deployed")
-        self.terminal.type(f"helm rollback openefs {deployed} -n openefs")
+        self.terminal.type(f"helm rollback openefs {self.deployed_revision()} -n openefs")
         self.terminal.type(UPGRADE + "--reuse-values")
         self.check("a refused rollback is cleared")
         self.nodes.switch_off(self.node_of("openefs-0"))

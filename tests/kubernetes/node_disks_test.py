@@ -163,7 +163,7 @@ class OnePod(DiskCase):
         self.fill_and_add_a_disk(nodes=[{"name": "worker1"}])
 
     def test_values(self):
-        kms = {"kms": {"endpoint": "https://127.0.0.1:1", "region": "us-east-1"}}
+        kms = {"kms": {"endpoint": "https://127.0.0.1:1", "region": "us-east-1", "key": "alias/files"}}
         notes = self.install_on_disks(nodes=[], nodesArePermanent=False, csi={"staticFileSystems": ["fs-01"]})
         self.assertIn("DELETES\nALL COPIES", notes)
         self.await_status("which deletes all copies")
