@@ -4,12 +4,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
+#include "common/ids.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
 #include "control/groups/migration.h"
-#include "control/records/system_client.h"
+#include "control/metering/meters.h"
 #include "control/records/typed_records.h"
-#include "metadata/client/shards/settlement.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -21,7 +21,6 @@ constexpr uint64_t kDefaultMigrateAfterS = 300;
 // by an operator's command.
 constexpr int64_t kMaxMovedInodes = 1'000'000;
 constexpr int64_t kMaxMovedBytes = int64_t{1} << 40;
-constexpr int64_t kUsagePatienceMs = 2'000;
 
 // 0: never.
 absl::StatusOr<int64_t> ReadMigrateAfterMs(JobContext& context) {
@@ -33,15 +32,18 @@ absl::StatusOr<int64_t> ReadMigrateAfterMs(JobContext& context) {
 }
 
 absl::Status CheckIsSmall(JobContext& context, FileSystemId fs_id) {
-  pb::Operation read;
-  read.mutable_read_shard();
-  const auto results = ExecuteEach(context.metadata, {metadata::SegmentFor(fs_id, read)},
-                                   {.signal = context.signal, .timeout_ms = kUsagePatienceMs});
-  if (!results[0].ok()) return results[0].status();
-  const pb::UsageRecord& usage = results[0]->shard().usage();
+  const auto meters = ReadMeters(context.metadata, {fs_id}, 0, context.signal);
+  if (!meters.contains(fs_id)) return absl::UnavailableError("its group did not report its size");
+  const pb::UsageRecord& usage = meters.at(fs_id).usage();
   if (usage.inodes() <= kMaxMovedInodes && usage.bytes() + usage.snapshot_bytes() <= kMaxMovedBytes)
     return absl::OkStatus();
   return absl::FailedPreconditionError("it is too large to migrate automatically");
+}
+
+bool HasNewGroup(const GroupLayout& layout) {
+  return std::ranges::any_of(layout.groups, [](const auto& each) {
+    return IsPlacedGroup(each.first) && !each.second.record.ready();
+  });
 }
 
 // An unfinished copy would hold its space, and keep all other migrations waiting.
@@ -70,6 +72,7 @@ absl::StatusOr<bool> FollowClients(JobContext& context, const GroupLayout& layou
   absl::Status begun = CheckIsSmall(context, move->fs_id);
   if (begun.ok() && move->to == 0) {
     if (!HasGroupPerZone(layout)) return true;
+    if (HasNewGroup(layout)) return false;
     begun = absl::FailedPreconditionError("no group is idle or led for clients in that zone");
   }
   affinity.Postpone(move->fs_id);
