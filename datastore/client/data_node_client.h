@@ -37,6 +37,7 @@ class DataNodeClient {
                    absl::AnyInvocable<void(absl::Status)> done) = 0;
 
   // Bytes [offset, offset + length), checked against their CRC32C. NOT_FOUND; DATA_LOSS: corrupt.
+  // ABORTED: the disk's queue is too long; try again later.
   virtual void Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
                    absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) = 0;
 

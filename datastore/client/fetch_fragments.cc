@@ -5,10 +5,8 @@
 #include <functional>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "datastore/client/client_metrics.h"
 #include "datastore/client/repair_blob.h"
-#include "datastore/node/data_node.h"
 
 namespace openefs::datastore {
 
@@ -461,7 +459,7 @@ void FetchFragments::OnGet(uint32_t index, uint64_t ask, absl::StatusOr<Buffer> 
           slot.lost = false;
         }
         slot.corrupt = absl::IsDataLoss(status);
-        slot.busy = absl::IsUnavailable(status) && absl::StartsWith(status.message(), kNodeIsBusy);
+        slot.busy = absl::IsAborted(status);
         slot.retry_at_ms = NowMs() + BackoffMs(slot.failures++);
       }
     }

@@ -33,9 +33,6 @@ struct DataNodeOptions {
   uint32_t read_depth = kHardDiskReadDepth;  // reads that the disk gets at once
 };
 
-// In every release, the message of UNAVAILABLE begins so if a read finds the disk's queue too long.
-inline constexpr char kNodeIsBusy[] = "data node busy: ";
-
 // Same calls and same promises as DataNodeClient (datastore/client/data_node_client.h).
 class DataNode {
  public:

@@ -249,14 +249,13 @@ void LocalDataNode::Get(FragmentId id, uint32_t offset, uint32_t length, const R
                          queued_ns = options_.clock->MonotonicNs(),
                          found = std::move(found)](bool) mutable {
     if (options_.clock->MonotonicNs() - queued_ns > kLongestReadWaitNs)
-      return (*callback)(
-          absl::UnavailableError(absl::StrCat(kNodeIsBusy, "the read has waited too long")));
+      return (*callback)(absl::AbortedError("data node busy: the read has waited too long"));
     absl::StatusOr<Buffer> bytes = reader_->Read(id, offset, length, Index::Reach::kDisk, &found);
     CountGet(started_ns, bytes);
     (*callback)(std::move(bytes));
   };
   if (!pool_->Submit(job, requester, length))
-    (*callback)(absl::UnavailableError(absl::StrCat(kNodeIsBusy, "too many reads")));
+    (*callback)(absl::AbortedError("data node busy: too many reads"));
 }
 
 void LocalDataNode::CountGet(int64_t started_ns, const absl::StatusOr<Buffer>& bytes) {

@@ -38,7 +38,8 @@ class PacedNode final : public DataNodeClient {
   }
   void Get(FragmentId, uint32_t, uint32_t length, const Requester&,
            absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) override {
-    Hold([length, done = std::move(done)]() mutable {
+    Hold([this, length, done = std::move(done)]() mutable {
+      if (refuses_gets) return done(absl::AbortedError("busy"));
       done(Buffer::FromString(std::string(length, 'x')));
     });
   }
@@ -62,6 +63,7 @@ class PacedNode final : public DataNodeClient {
   }
 
   std::atomic<int> calls = 0;
+  std::atomic<bool> refuses_gets = false;
 
  private:
   void Hold(absl::AnyInvocable<void()> answer) {
@@ -73,6 +75,33 @@ class PacedNode final : public DataNodeClient {
   Mutex mu_;
   std::deque<absl::AnyInvocable<void()>> held_ ABSL_GUARDED_BY(mu_);
 };
+
+using PacedNodes = std::array<std::shared_ptr<PacedNode>, 6>;
+
+std::unique_ptr<BlobClient> ConnectToNew(PacedNodes& nodes) {
+  auto map = std::make_shared<pb::ClusterMap>();
+  pb::PlacementGroup& placed = *map->add_placement_groups();
+  placed.set_id(1);
+  placed.set_code(pb::RS_3_3);
+  for (NodeId id = 1; id <= nodes.size(); ++id) {
+    nodes.at(id - 1) = std::make_shared<PacedNode>();
+    pb::DataNode& node = *map->add_data_nodes();
+    node.set_node_id(id);
+    node.set_az(std::to_string(id % 3));
+    node.set_store_id(std::to_string(id));
+    node.set_status(pb::NODE_UP);
+    placed.add_node_ids(id);
+  }
+  // The same nodes in the other order, so that all of them hold data fragments.
+  pb::PlacementGroup& reversed = *map->add_placement_groups() = map->placement_groups(0);
+  reversed.set_id(2);
+  std::ranges::reverse(*reversed.mutable_node_ids());
+  auto client = MakeBlobClient(
+      [&nodes](const pb::DataNode& node) { return nodes.at(node.node_id() - 1); },
+      {.patience_ms = 300'000, .crowd_patience_ms = 500, .hedge_ms = 100}, SystemClock::Get());
+  client->SetClusterMap(map);
+  return client;
+}
 
 }  // namespace
 
@@ -142,34 +171,14 @@ TEST_CASE("a crowd at busy nodes is served, and its calls are not multiplied") {
   constexpr int kOperations = 4 * kCrowd;
   constexpr uint32_t kBlobBytes = 300'000;
   const bool reads = GENERATE(true, false);
-  std::array<std::shared_ptr<PacedNode>, 6> nodes;
-  auto map = std::make_shared<pb::ClusterMap>();
-  pb::PlacementGroup& placed = *map->add_placement_groups();
-  placed.set_id(1);
-  placed.set_code(pb::RS_3_3);
-  for (NodeId id = 1; id <= nodes.size(); ++id) {
-    nodes.at(id - 1) = std::make_shared<PacedNode>();
-    pb::DataNode& node = *map->add_data_nodes();
-    node.set_node_id(id);
-    node.set_az(std::to_string(id % 3));
-    node.set_store_id(std::to_string(id));
-    node.set_status(pb::NODE_UP);
-    placed.add_node_ids(id);
-  }
-  // The same nodes in the other order, so that all of them hold data fragments.
-  pb::PlacementGroup& reversed = *map->add_placement_groups() = map->placement_groups(0);
-  reversed.set_id(2);
-  std::ranges::reverse(*reversed.mutable_node_ids());
+  PacedNodes nodes;
   std::atomic<int> served = 0;
   std::atomic<int> ended = 0;
   const auto count = [&](const auto& result) {
     served += result.ok() ? 1 : 0;
     ++ended;
   };
-  const auto client = MakeBlobClient(
-      [&nodes](const pb::DataNode& node) { return nodes.at(node.node_id() - 1); },
-      {.patience_ms = 300'000, .crowd_patience_ms = 500, .hedge_ms = 100}, SystemClock::Get());
-  client->SetClusterMap(map);
+  const auto client = ConnectToNew(nodes);
   for (int i = 0; i < kOperations; ++i) {
     if (reads) client->Read({BlobId::Make(1 + i % 2, 1, i), kBlobBytes, 0, kBlobBytes}, count);
     if (!reads) client->Write({Buffer::Copy("bytes")}, {}, count);
@@ -183,6 +192,28 @@ TEST_CASE("a crowd at busy nodes is served, and its calls are not multiplied") {
   for (const auto& node : nodes) calls += node->calls;
   CHECK(served == kOperations);
   CHECK(calls == kOperations * (reads ? 3 : 6));
+}
+
+TEST_CASE("a read that one of many overloaded nodes refuses is not rebuilt from the others") {
+  constexpr uint32_t kBlobBytes = 300'000;
+  PacedNodes nodes;
+  std::atomic<int> refused = 0;
+  const auto client = ConnectToNew(nodes);
+  for (const uint32_t group : {1, 2}) {
+    client->Read({BlobId::Make(group, 1, 1), kBlobBytes, 0, kBlobBytes}, [&](const auto& bytes) {
+      refused += absl::IsUnavailable(bytes.status()) ? 1 : 0;
+    });
+  }
+  std::this_thread::sleep_for(std::chrono::milliseconds(1'200));
+  nodes[0]->refuses_gets = true;
+  REQUIRE(nodes[0]->AnswerOne());
+  int calls = 0;
+  for (const auto& node : nodes) {
+    while (node->AnswerOne()) continue;
+    calls += node->calls;
+  }
+  CHECK(calls == 6);
+  CHECK(Eventually([&] { return refused == 1; }));
 }
 
 TEST_CASE("a data node does not read for a caller that has waited too long") {
@@ -202,7 +233,7 @@ TEST_CASE("a data node does not read for a caller that has waited too long") {
   options.clock = &clock;
   const auto node = OpenNode(options);
   REQUIRE(Put(*node, Fragment(1), "bytes").ok());
-  CHECK(absl::IsUnavailable(Get(*node, Fragment(1), 0, 5).status()));
+  CHECK(absl::IsAborted(Get(*node, Fragment(1), 0, 5).status()));
 }
 
 }  // namespace openefs::datastore
