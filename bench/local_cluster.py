@@ -107,11 +107,10 @@ class Cluster:
             values = re.findall(rf"^openefs_{re.escape(series)}(?:{{.*}})? (\S+)", page.read().decode(), re.M)
         return sum(map(float, values))
 
-    def configure(self, node: str, key: str, value: object) -> None:
-        """Restarts the node with one more setting."""
-        self.run("stop", node)
-        with (self.directory / f"nodes/{node}.yaml").open("a") as file:
-            print(f"{key}: {value}", file=file)
+    def set_read_cache(self, size: int) -> None:
+        """Restarts the front-ends with a read cache of `size` bytes."""
+        self.run("stop", *(f"frontend-{zone}" for zone in ZONES))
+        (self.directory / "extra-frontend.yaml").write_text(f"read_cache_bytes: {size}\n")
         self.run("up", "--openefs", self.openefs)
 
     def pid(self, node: str) -> int:
