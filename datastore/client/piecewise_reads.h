@@ -2,7 +2,8 @@
 // second time will probably want more of it, and the whole part costs far less than its 256 pieces.
 //
 // Shuffled reads of more than the cache holds come back to parts by chance. So parts are paid from
-// a credit, which the pieces served from them earn back.
+// a credit, which the pieces served from them earn back. It is large only while all parts in use
+// fit in the cache.
 #pragma once
 
 #include <algorithm>
@@ -26,19 +27,23 @@ class PiecewiseReads {
   // than fit in it are watched at a time.
   explicit PiecewiseReads(size_t cache_bytes)
       : max_parts_(std::max<size_t>(cache_bytes / kPartBytes, 1)),
-        max_credit_(static_cast<int64_t>(cache_bytes / 4)),
+        max_credit_(static_cast<int64_t>(cache_bytes)),
         credit_(max_credit_) {}
 
   // A piece of `part` was not in the cache. True: now the whole part is worth fetching.
   bool Note(const RangeKey& part) {
     MutexLock lock(mu_);
-    if (misses_.size() >= max_parts_ && !misses_.contains(part)) misses_.clear();
+    if (misses_.size() >= max_parts_ && !misses_.contains(part)) {
+      misses_.clear();
+      credit_ = std::min(credit_.load(), std::max<int64_t>(max_credit_ / 16, 2 * kPartBytes));
+    }
     return ++misses_[part] == kPiecesBeforeAll;
   }
 
-  // A piece that needed its own fetch earns little, so that useless parts add an eighth at most.
+  // Every piece earns an eighth more than it has saved. That pays for the first pieces of each
+  // part, and is the most that useless parts add.
   void NoteServed(uint32_t length, bool was_fetched) {
-    if (credit_ < max_credit_) credit_ += was_fetched ? length / 8 : length;
+    if (credit_ < max_credit_) credit_ += length / 8 + (was_fetched ? 0 : length);
   }
   bool CanAfford(uint32_t length) const { return credit_ >= length; }
   void Pay(const RangeKey& part, uint32_t length) {

@@ -439,10 +439,14 @@ TEST_CASE("no byte is under way twice, whoever asks first") {
   }
 }
 
-TEST_CASE("shuffled reads of packs fetch little more than they read") {
+TEST_CASE("reads of packs fetch little more than they read, and whole packs unless shuffled") {
   constexpr uint32_t kPack = 1 << 20, kFile = 16 << 10, kFilesOfPack = kPack / kFile;
   constexpr uint32_t kPacks = 64;
-  const bool is_shuffled = GENERATE(true, false);
+  // Interleaved: eight directories were written at once, and are read one after another.
+  enum Order { kShuffled, kSequential, kInterleaved };
+  const auto [order, cached_packs] =
+      GENERATE(table<Order, uint32_t>({{kShuffled, 16}, {kSequential, 6}, {kInterleaved, 128}}));
+  CAPTURE(order);
   TestCluster cluster({});
   const WrittenBlob pack = cluster.Write(TestBytes(kPack, 1)).value();
   cluster.AwaitDurable(pack.id, 0b111'111);
@@ -465,10 +469,12 @@ TEST_CASE("shuffled reads of packs fetch little more than they read") {
     const WrittenBlob pack_;
   };
   const auto client = MakeCachingBlobClient(std::make_unique<OnePack>(&cluster, pack),
-                                            std::make_shared<BlobCache>(kPacks * kPack / 4));
+                                            std::make_shared<BlobCache>(cached_packs * kPack));
   std::vector<uint32_t> files(kPacks * kFilesOfPack);
   std::iota(files.begin(), files.end(), 0);
-  if (is_shuffled) std::shuffle(files.begin(), files.end(), std::mt19937(1));
+  if (order == kShuffled) std::shuffle(files.begin(), files.end(), std::mt19937(1));
+  if (order == kInterleaved)
+    std::ranges::stable_sort(files, {}, [](uint32_t file) { return file % 8; });
   for (const uint32_t file : files) {
     client->Read({Blob(file / kFilesOfPack), kPack, file % kFilesOfPack * kFile, kFile},
                  [](const absl::StatusOr<BufferList>& bytes) { REQUIRE(bytes.ok()); });
@@ -480,7 +486,7 @@ TEST_CASE("shuffled reads of packs fetch little more than they read") {
     gets += cluster.way(node).gets();
   }
   CHECK(fetched <= kPacks * kPack * 13 / 10);
-  if (!is_shuffled) CHECK(std::cmp_less(gets, files.size() / 4));  // whole packs
+  if (order != kShuffled) CHECK(std::cmp_less(gets, files.size() / 8));  // whole packs
 }
 
 }  // namespace openefs::datastore
