@@ -105,7 +105,8 @@ std::optional<FileSystemAffinity::Move> FileSystemAffinity::Choose(const GroupLa
     if (misplaced.seen_ms != observed_ms_ || misplaced.busy_ms < after_ms) continue;
     const GroupLayout::Group& from = layout.groups.at(fs.groups(0));
     if (!IsAtRest(layout, from) || !HasReplicaIn(layout, from, misplaced.zone)) continue;
-    move = Move{fs.fs_id(), FindGroup(layout, from, misplaced.zone), misplaced.zone};
+    move = Move{fs.fs_id(), FindGroup(layout, from, misplaced.zone), misplaced.zone,
+                from.record.replicas()};
     if (move->to != 0) break;
   }
   return move;

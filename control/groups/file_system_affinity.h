@@ -3,6 +3,7 @@
 // control/groups/follow_clients.cc carries it out.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -25,6 +26,7 @@ class FileSystemAffinity {
     FileSystemId fs_id = 0;
     GroupId to = 0;  // 0: no group fits
     std::string zone;
+    uint32_t replicas = 0;  // of its present group
   };
 
   // LeaderAffinity has observed `layout`. `views` are the leaders'. `now_ms` is monotonic.
@@ -39,8 +41,10 @@ class FileSystemAffinity {
   std::optional<Move> Choose(const GroupLayout& layout, const pb::ClusterState& state,
                              int64_t after_ms, uint64_t cluster_ms) const;
 
-  // The file system cannot move now. Its time counts from the beginning again.
-  void Postpone(FileSystemId fs_id) { misplaced_.erase(fs_id); }
+  // The file system is not chosen again before it has been busy for `more_ms`.
+  void Postpone(FileSystemId fs_id, int64_t after_ms, int64_t more_ms) {
+    misplaced_.at(fs_id).busy_ms = after_ms - std::min(after_ms, more_ms);
+  }
 
  private:
   struct Misplaced {

@@ -40,12 +40,6 @@ absl::Status CheckIsSmall(JobContext& context, FileSystemId fs_id) {
   return absl::FailedPreconditionError("it is too large to migrate automatically");
 }
 
-bool HasNewGroup(const GroupLayout& layout) {
-  return std::ranges::any_of(layout.groups, [](const auto& each) {
-    return IsPlacedGroup(each.first) && !each.second.record.ready();
-  });
-}
-
 // An unfinished copy would hold its space, and keep all other migrations waiting.
 absl::Status GiveUpCopiesWithoutRoom(JobContext& context, const GroupLayout& layout) {
   for (const pb::FileSystem& fs : context.cluster->file_systems()) {
@@ -60,22 +54,19 @@ absl::Status GiveUpCopiesWithoutRoom(JobContext& context, const GroupLayout& lay
 
 }  // namespace
 
-absl::StatusOr<bool> FollowClients(JobContext& context, const GroupLayout& layout,
-                                   uint64_t cluster_ms, FileSystemAffinity& affinity) {
+absl::StatusOr<uint32_t> FollowClients(JobContext& context, const GroupLayout& layout,
+                                       uint64_t cluster_ms, FileSystemAffinity& affinity) {
   OPENEFS_RETURN_IF_ERROR(GiveUpCopiesWithoutRoom(context, layout));
-  if (!affinity.HasMisplaced()) return false;
+  if (!affinity.HasMisplaced()) return 0;
   OPENEFS_ASSIGN_OR_RETURN(const int64_t after_ms, ReadMigrateAfterMs(context));
-  if (after_ms == 0) return false;
+  if (after_ms == 0) return 0;
   const auto move = affinity.Choose(layout, *context.cluster, after_ms, cluster_ms);
-  if (!move.has_value()) return false;
+  if (!move.has_value()) return 0;
 
   absl::Status begun = CheckIsSmall(context, move->fs_id);
-  if (begun.ok() && move->to == 0) {
-    if (!HasGroupPerZone(layout)) return true;
-    if (HasNewGroup(layout)) return false;
-    begun = absl::FailedPreconditionError("no group is idle or led for clients in that zone");
-  }
-  affinity.Postpone(move->fs_id);
+  const bool lacks_group = begun.ok() && move->to == 0;
+  affinity.Postpone(move->fs_id, after_ms, lacks_group ? FileSystemAffinity::kPauseMs : after_ms);
+  if (lacks_group) begun = absl::FailedPreconditionError("it waits for an idle or a new group");
   if (begun.ok()) begun = BeginMigration(context.metadata, move->fs_id, move->to).status();
   const auto fs =
       std::ranges::find(context.cluster->file_systems(), move->fs_id, &pb::FileSystem::fs_id);
@@ -84,7 +75,7 @@ absl::StatusOr<bool> FollowClients(JobContext& context, const GroupLayout& layou
        {"client_zone", move->zone},
        {"to", move->to},
        {"outcome", begun.ok() ? "begun" : std::string(begun.message())}});
-  return false;
+  return lacks_group ? move->replicas : 0;
 }
 
 }  // namespace openefs::control

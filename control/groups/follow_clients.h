@@ -8,9 +8,9 @@
 namespace openefs::control {
 
 // Begins at most one, and gives up any that has no room to end. `affinity` has just observed
-// `layout`, and `cluster_ms` is the time of `context.cluster`. Returns whether a zone lacks a
-// group. Blocks.
-absl::StatusOr<bool> FollowClients(JobContext& context, const GroupLayout& layout,
-                                   uint64_t cluster_ms, FileSystemAffinity& affinity);
+// `layout`, and `cluster_ms` is the time of `context.cluster`. Returns the next round's
+// GroupLayout::wanted_replicas. Blocks.
+absl::StatusOr<uint32_t> FollowClients(JobContext& context, const GroupLayout& layout,
+                                       uint64_t cluster_ms, FileSystemAffinity& affinity);
 
 }  // namespace openefs::control

@@ -15,6 +15,8 @@ using State = GroupLayout::Node::State;
 constexpr uint32_t kZones = 3;
 // A new group takes a few seconds, so it is made while there is still this much room.
 constexpr int64_t kSpareRoom = 20;
+// Groups are never removed, so file systems that follow their clients make at most so many.
+constexpr size_t kGroupsOfNode = 4;
 // Each move may send a snapshot. Those that replace a node have as many more of their own.
 constexpr int64_t kMovesAtOnce = 4;
 constexpr int kNewGroupsAtOnce = 4;
@@ -154,17 +156,19 @@ class Planner {
     size_t groups = 0;
     int64_t room = 0;
     bool grows = replicas == kZones;
+    bool has_empty = false;
     for (const auto& [id, group] : layout_.groups) {
       if (group.record.replicas() != replicas) continue;
       ++groups;
       grows |= group.has_shards;
+      has_empty |= group.file_systems == 0;
       const bool takes =
           !group.record.crowded() && (IsPlacedGroup(id) || layout_.groups.size() == 1);
       if (takes) room += kFileSystemsOfGroup - group.file_systems;
     }
     const size_t nodes = absl::c_count_if(
         layout_.nodes, [](const auto& node) { return node.second.state == State::kUp; });
-    if (layout_.wants_group_per_zone && replicas == kZones && !HasGroupPerZone(layout_))
+    if (layout_.wanted_replicas == replicas && !has_empty && groups < kGroupsOfNode * nodes)
       return true;
     return room < kSpareRoom || (grows && nodes > replicas && groups < nodes);
   }
@@ -313,11 +317,6 @@ bool IsSettled(const pb::MetadataNodeStatus::Group& view) {
 }
 
 }  // namespace
-
-bool HasGroupPerZone(const GroupLayout& layout) {
-  const auto is_usual = [](const auto& each) { return each.second.record.replicas() == kZones; };
-  return absl::c_count_if(layout.groups, is_usual) >= kZones;
-}
 
 std::vector<pb::MetadataGroup> PlanGroups(GroupLayout layout) {
   return Planner(std::move(layout)).Plan();

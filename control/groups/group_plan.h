@@ -44,13 +44,11 @@ struct GroupLayout {
     bool pinned = false;           // an operator chose its leader
   };
 
-  std::map<NodeId, Node> nodes;       // the members of the system group
-  std::map<GroupId, Group> groups;    // with the first, whose replicas never move
-  bool wants_group_per_zone = false;  // a group's file systems have their clients in several zones
+  std::map<NodeId, Node> nodes;     // the members of the system group
+  std::map<GroupId, Group> groups;  // with the first, whose replicas never move
+  // A file system needs an empty group of so many replicas, to be led near its clients. 0: none.
+  uint32_t wanted_replicas = 0;
 };
-
-// Whether there are as many groups of three replicas as there are zones.
-bool HasGroupPerZone(const GroupLayout& layout);
 
 // The records that are to be made or changed now. No zone gets more than a third of a group.
 std::vector<pb::MetadataGroup> PlanGroups(GroupLayout layout);

@@ -68,9 +68,9 @@ class PlaceGroupsJob final : public Job {
   GroupSurvey survey_;
   LeaderAffinity affinity_;
   FileSystemAffinity file_system_affinity_;
-  bool lacks_zone_group_ = false;  // by the last round
-  uint64_t cluster_ms_ = 0;        // of this round's state
-  bool is_busy_ = false;           // in this round
+  uint32_t wanted_replicas_ = 0;  // by the last round
+  uint64_t cluster_ms_ = 0;       // of this round's state
+  bool is_busy_ = false;          // in this round
   metrics::Gauge& leaderless_ =
       metrics::GetGauge("openefs_groups_without_leader", "Namespace groups without a leader");
 };
@@ -109,7 +109,7 @@ absl::StatusOr<RoundEnd> PlaceGroupsJob::Place(JobContext& context, GroupLayout 
   if (first.crowded() != context.cluster->first_group_crowded()) {
     changed[first.id()] = first;
   }
-  layout.wants_group_per_zone = std::exchange(lacks_zone_group_, false);
+  layout.wanted_replicas = std::exchange(wanted_replicas_, 0);
   for (const pb::MetadataGroup& record : PlanGroups(layout)) changed[record.id()] = record;
   for (const auto& [id, record] : changed) {
     if (absl::Status put = Put(context, record); !put.ok()) return put;
@@ -175,7 +175,7 @@ void PlaceGroupsJob::MoveLeaders(GroupLayout& layout, int64_t now_ms) {
 absl::Status PlaceGroupsJob::MoveFileSystems(JobContext& context, const GroupLayout& layout) {
   if (views_.at(kSystemGroup).rules() < metadata::kRulesTimedMigrations) return absl::OkStatus();
   file_system_affinity_.Observe(views_, layout, context.clock.MonotonicMs());
-  OPENEFS_ASSIGN_OR_RETURN(lacks_zone_group_,
+  OPENEFS_ASSIGN_OR_RETURN(wanted_replicas_,
                            FollowClients(context, layout, cluster_ms_, file_system_affinity_));
   return absl::OkStatus();
 }

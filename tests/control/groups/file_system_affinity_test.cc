@@ -1,6 +1,7 @@
 // The nodes' hints, both affinities and both planners together, in virtual time.
 #include "control/groups/file_system_affinity.h"
 
+#include <algorithm>
 #include <array>
 #include <catch2/catch.hpp>
 #include <map>
@@ -42,6 +43,13 @@ class ZonalFileSystems {
   }
 
   NodeId LeaderOf(FileSystemId fs_id) { return layout.groups.at(Record(fs_id).groups(0)).leader; }
+
+  void PutInNewGroup(FileSystemId fs_id) {
+    pb::MetadataGroup record = layout.groups.rbegin()->second.record;
+    record.set_id(record.id() + 1);
+    Form(record);
+    Record(fs_id).set_groups(0, record.id());
+  }
 
   void MountByPath(FileSystemId fs_id) {
     Record(fs_id).set_name(absl::StrFormat("fs-%016x0", fs_id));
@@ -109,6 +117,8 @@ class ZonalFileSystems {
       }
     }
     GroupLayout observed = layout;
+    for (const pb::FileSystem& fs : state_.file_systems())
+      ++observed.groups.at(fs.groups(0)).file_systems;
     leaders_.Observe(statuses, now_ms, &observed);
     for (const auto& [id, to] : PlanLeaders(observed)) {
       leaders_.NoteTransfer(observed.groups.at(id), to, now_ms);
@@ -117,10 +127,9 @@ class ZonalFileSystems {
     file_systems_.Observe(views, observed, now_ms);
     const auto cluster_ms = static_cast<uint64_t>(clock_.WallMs());
     const auto move = file_systems_.Choose(observed, state_, int64_t{kAfterS} * 1'000, cluster_ms);
-    observed.wants_group_per_zone = move.has_value() && move->to == 0;
+    observed.wanted_replicas = move.has_value() && move->to == 0 ? move->replicas : 0;
     for (const pb::MetadataGroup& record : PlanGroups(observed)) Form(record);
     if (!move.has_value() || move->to == 0) return;
-    file_systems_.Postpone(move->fs_id);
     Record(move->fs_id).set_groups(0, move->to);
     Record(move->fs_id).set_last_migration_ms(cluster_ms);
     ++migrations;
@@ -149,6 +158,19 @@ TEST_CASE("file systems that are written from a zone each get a leader there, an
   CHECK(zones.layout.groups.size() == 3);
 }
 
+TEST_CASE("a zone gets a new group while all others are busy for other zones, up to a limit") {
+  ZonalFileSystems zones;
+  const FileSystemId busy_groups = GENERATE(3, 11, 12);
+  zones.rates = {{1, {60, 0, 0}}, {100, {0, 0, 20}}};
+  for (FileSystemId fs_id = 2; fs_id <= busy_groups; ++fs_id) {
+    zones.PutInNewGroup(fs_id);
+    zones.rates[fs_id] = {0, 20, 0};
+  }
+  zones.Run(400);
+  CHECK(zones.LeaderOf(100) == (busy_groups < 12 ? 3 : 1));
+  CHECK(zones.layout.groups.size() == std::min<size_t>(busy_groups + 1, 12));
+}
+
 TEST_CASE("a file system does not migrate where that gains nothing, or is not safe") {
   ZonalFileSystems zones;
   zones.rates = {{1, {30, 0, 0}}, {2, {0, 20, 0}}};
@@ -170,6 +192,7 @@ TEST_CASE("a file system does not migrate where that gains nothing, or is not sa
   }
   zones.Run(300);
   CHECK(zones.migrations == 0);
+  CHECK(zones.layout.groups.size() <= 2);
 }
 
 TEST_CASE("a file system whose clients change their zone migrates once in six hours") {
