@@ -81,6 +81,13 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
   AddClusterRestoreKeysCommand(*cluster, exit_code);
   AddClusterPeerCommands(*cluster, exit_code);
 
+  CLI::App* bucket =
+      cluster->add_subcommand("bucket", "Keep the cold storage classes in an S3 bucket");
+  bucket->require_subcommand(1);
+  AddBucketSetCommand(*bucket, exit_code);
+  AddBucketDrainCommand(*bucket, exit_code);
+  AddBucketTakeOverCommand(*bucket, exit_code);
+
   CLI::App* certificates =
       cluster->add_subcommand("certificates", "Manage the TLS certificates of the cluster's nodes");
   certificates->require_subcommand(1);

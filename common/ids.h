@@ -55,6 +55,15 @@ constexpr StorageClass ClassOfPlacementGroup(uint32_t id) {
 }
 constexpr uint32_t NumberOfPlacementGroup(uint32_t id) { return id & ((1u << 13) - 1); }
 
+// Number 0 of a cold class is in no cluster map. It stands for the bucket, where each blob is one
+// object.
+inline constexpr uint16_t kBucketGroups[] = {
+    MakePlacementGroupId(StorageClass::kInfrequentAccess, false, 0),
+    MakePlacementGroupId(StorageClass::kArchive, false, 0)};
+constexpr bool IsBucketGroup(uint32_t id) {
+  return id == kBucketGroups[0] || id == kBucketGroups[1];
+}
+
 // Names an immutable blob for ever.
 //   high: placement group (16 bits) | creation time, Unix milliseconds (48 bits)
 //   low:  version of the data key that encrypts it (8 bits; 0 where nothing is encrypted) | random
@@ -65,6 +74,7 @@ struct BlobId {
 
   constexpr uint16_t placement_group() const { return static_cast<uint16_t>(high >> 48); }
   constexpr StorageClass storage_class() const { return ClassOfPlacementGroup(placement_group()); }
+  constexpr bool in_bucket() const { return IsBucketGroup(placement_group()); }
   constexpr uint8_t data_key() const { return static_cast<uint8_t>(low >> 56); }
   constexpr uint64_t created_ms() const { return high & ((uint64_t{1} << 48) - 1); }
   static constexpr BlobId Make(uint16_t placement_group, uint64_t created_ms, uint64_t random,

@@ -262,6 +262,8 @@ inline constexpr uint32_t kRulesNotices = 30;
 inline constexpr uint32_t kRulesChangedSubnets = 30;
 // A file system's record has the time of its last migration, which paces automatic ones.
 inline constexpr uint32_t kRulesTimedMigrations = 30;
+// Cold blobs may be objects in a bucket, and files may move there early.
+inline constexpr uint32_t kRulesBucket = 30;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesStaleOrphans;

@@ -166,6 +166,7 @@ class FrontEndImpl final : public FrontEnd {
                                      options_.read_delegations, options_.recall_wait_ms);
       exports_ = MakeExports();
     }
+    services_->free_space().SetClusterMap(metadata::MapOf(state));
     exports_->SetCluster(*state);
   }
 

@@ -168,6 +168,8 @@ long_test("simulators: lifecycle" env OPENEFS_LIFECYCLE_FILES=1000000 $<TARGET_F
   "life cycle: every file is in the right class*")
 long_test("s3: radosgw" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_test.py $<TARGET_FILE:openefs> OnRadosgw)
 long_test("s3: SeaweedFS" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_test.py $<TARGET_FILE:openefs> OnSeaweedFs)
+long_test("s3: cold data in radosgw" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
+  ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_test.py $<TARGET_FILE:openefs> OnRadosgw)
 foreach(release dfcfc7c9 7d5d84a7 373c7fd2)
   long_test("upgrade: rolling from ${release}" ${CMAKE_CURRENT_SOURCE_DIR}/releases/rolling_upgrade ${release} $<TARGET_FILE:openefs>)
 endforeach()
@@ -194,6 +196,8 @@ if(NOT OPENEFS_SANITIZE)
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/directory_test.py $<TARGET_FILE:openefs> -v)
   system_test("cli: browsing backups" ${waiting_slots} 600
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/browse_test.py $<TARGET_FILE:openefs> -v)
+  system_test("cli: cold data in SeaweedFS" ${waiting_slots} 900
+    ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_test.py $<TARGET_FILE:openefs> -v OnSeaweedFs)
   system_test("cli: S3 region" ${waiting_slots} 600
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_region_test.py $<TARGET_FILE:openefs> -v)
   set(damage ${CMAKE_CURRENT_SOURCE_DIR}/damage)

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "cli/bucket/bucket_check.h"
 #include "cli/cluster/damage_report.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/remote_blobs.h"
@@ -56,6 +57,7 @@ struct FsckOptions {
   NodeId node = 0;  // 0: all
   bool data = false;
   bool files = false;
+  bool download = false;
 };
 
 // Collects what the program ends with.
@@ -277,7 +279,7 @@ const char* StateOf(const pb::ClusterMap& map, NodeId id) {
 
 int CheckBlobData(const FsckOptions& options) {
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
-  const absl::StatusOr<control::DataCheck> check =
+  absl::StatusOr<control::DataCheck> check =
       cluster.ok() ? control::CheckData(*cluster->client, *MakeRemoteBlobClient(cluster->security),
                                         RemoteDataNodes(cluster->security))
                    : absl::StatusOr<control::DataCheck>(cluster.status());
@@ -306,12 +308,15 @@ int CheckBlobData(const FsckOptions& options) {
   }
   SafePrintf("%s\n", Verdict(*check));
   std::fflush(stdout);
+  const auto objects = CheckBucketData(options.location, options.download);
+  if (!objects.ok()) (void)ReportError(objects.status());
+  if (objects.ok()) check->unreadable_blobs.insert(objects->begin(), objects->end());
   absl::StatusOr<bool> has_damaged_files = false;
-  if (options.files || check->unreadable > 0)
+  if (options.files || check->unreadable > 0 || !check->unreadable_blobs.empty())
     has_damaged_files = ReportDamagedFiles(*cluster->client, *check);
   if (!has_damaged_files.ok()) (void)ReportError(has_damaged_files.status());
   if (check->lacking + check->vacant > 0 || has_damaged_files.value_or(false)) return kProblems;
-  if (!has_damaged_files.ok()) return kNotChecked;
+  if (!has_damaged_files.ok() || !objects.ok()) return kNotChecked;
   const bool heard_all = std::all_of(check->unheard.begin(), check->unheard.end(),
                                      [](const auto& node) { return node.second == 0; });
   return heard_all ? kClean : kNotChecked;
@@ -353,6 +358,9 @@ void AddFsckCommand(CLI::App& app, int* exit_code) {
   fsck->add_flag(
           "--files", options->files,
           "With --data: also name the files that lost data in a salvage or a partial restore")
+      ->needs("--data");
+  fsck->add_flag("--download", options->download,
+                 "With --data: also download all objects of the bucket, and verify their bytes")
       ->needs("--data");
   fsck->callback([fsck, options, exit_code] {
     // A store may be of any cluster, so this host's configuration says nothing about it.

@@ -16,6 +16,7 @@
 #include "common/shards.h"
 #include "control/groups/migration.h"
 #include "control/placement/fragment_places.h"
+#include "control/status/bucket_status.h"
 #include "control/status/disks.h"
 #include "control/status/maintenance_status.h"
 #include "control/status/node_builds.h"
@@ -87,6 +88,7 @@ void PrintTotals(const Observation& seen) {
   SafePrintf("Capacity: %s used, %s free of %s (raw, on %s)\n", ByteSizeText(capacity.used_bytes),
              ByteSizeText(capacity.free_bytes), ByteSizeText(capacity.total_bytes),
              control::Counted(seen.data_nodes.size(), "reachable data node"));
+  for (const std::string& line : control::DescribeBucketCosts(seen)) SafePrintf("%s\n", line);
   for (const std::string& line : control::DescribeProgress(seen)) SafePrintf("%s\n", line);
   SafePrintf("Root key: %s\n", RootKeyLine(seen.root_key, seen.release.has_value()));
   SafePrintf("Notices: %s\n", seen.sends_notices ? "on" : "off; see `openefs notices set --help`");

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/connection/bucket_blobs.h"
 #include "cli/connection/remote_blobs.h"
 #include "cli/daemon/api_role.h"
 #include "cli/daemon/readiness_checks.h"
@@ -63,7 +64,8 @@ class ControlProcess final : public RunningRole {
   ControlProcess(const RoleConfig& config, calls::SecurityPtr security, RootKeyPtr root_key)
       : security_(std::move(security)),
         client_(ConnectToMetadata(config, security_)),
-        blobs_(MakeRemoteBlobClient(security_, {}, client_->router())),
+        blobs_(WithBucketForWriting(MakeRemoteBlobClient(security_, {}, client_->router()),
+                                    client_.get(), root_key, ControlNodeName(config, security_))),
         root_key_(std::move(root_key)),
         kms_(config.kms ? std::make_shared<control::OutsideKms>(*config.kms) : nullptr),
         store_prober_(client_.get(), root_key_, ControlNodeName(config, security_)),

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "cli/connection/bucket_blobs.h"
 #include "cli/connection/dev_certificates.h"
 #include "cli/connection/id_file.h"
 #include "cli/connection/own_root_key.h"
@@ -296,7 +297,7 @@ absl::Status EmbeddedClusterImpl::SetBackupStore() {
 }
 
 absl::Status EmbeddedClusterImpl::StartControl() {
-  control_blobs_ = NewBlobClient();
+  control_blobs_ = WithBucketForWriting(NewBlobClient(), client_.get(), root_key_, "1");
   control_ = std::make_unique<control::ControlRole>(
       client_.get(), control_blobs_.get(), ConnectDirectly(), root_key_, kms_, SystemClock::Get(),
       SystemRandom::Get(), control::JobRunnerOptions{.is_only_runner = true}, "",
@@ -394,10 +395,12 @@ absl::Status EmbeddedClusterImpl::StartFrontEnds() {
     options.read_delegations = options_.read_delegations;
     options.lease_cache_bytes = DefaultLeaseCacheBytes() / addresses.size();
     front_end_clients_.push_back(NewMetadataClient(FrontEndMetadataOptions()));
-    front_end_blobs_.push_back(
-        datastore::MakeCachingBlobClient(NewBlobClient(FrontEndBlobOptions()), cache));
-    front_ends_.push_back(nfs4::MakeFrontEnd(std::move(options), io_.get(),
-                                             front_end_clients_.back().get(),
+    metadata::MetadataClient* const client = front_end_clients_.back().get();
+    front_end_blobs_.push_back(datastore::MakeCachingBlobClient(
+        WithBucketForReading(NewBlobClient(FrontEndBlobOptions()), client,
+                             metadata::MakeVault(client, root_key_), "in " + AzName(az)),
+        cache));
+    front_ends_.push_back(nfs4::MakeFrontEnd(std::move(options), io_.get(), client,
                                              front_end_blobs_.back().get(), SystemClock::Get()));
     if (absl::Status status = front_ends_.back()->Start(); !status.ok()) return status;
   }

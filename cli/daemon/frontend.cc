@@ -5,6 +5,8 @@
 #include <future>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "cli/connection/bucket_blobs.h"
 #include "cli/connection/remote_blobs.h"
 #include "cli/daemon/front_end_patience.h"
 #include "cli/daemon/readiness_checks.h"
@@ -63,11 +65,6 @@ class FrontEndRole final : public RunningRole {
 
   absl::Status Start(const RoleConfig& config, const calls::SecurityPtr& security) {
     client_ = ConnectToMetadata(config, security, FrontEndMetadataOptions());
-    datastore::BlobClientOptions blob_options = FrontEndBlobOptions();
-    blob_options.az = config.az;
-    blobs_ = datastore::MakeCachingBlobClient(
-        MakeRemoteBlobClient(security, blob_options, client_->router()),
-        std::make_shared<datastore::BlobCache>(config.read_cache_bytes));
     nfs4::FrontEndOptions options;
     options.listen = config.nfs_listen;
     if (!config.advertise.empty()) options.host_names = {config.advertise};
@@ -98,6 +95,7 @@ class FrontEndRole final : public RunningRole {
     options.io_depth_bytes = config.io_depth_bytes;
     options.read_delegations = config.read_delegations;
     options.lease_cache_bytes = config.lease_cache_bytes;
+    blobs_ = MakeBlobs(config, security, options.root_key);
     front_end_ = nfs4::MakeFrontEnd(std::move(options), &io_, client_.get(), blobs_.get(),
                                     SystemClock::Get());
     RegisterInBackground(registration_, client_.get(), config, security);
@@ -109,6 +107,20 @@ class FrontEndRole final : public RunningRole {
   }
 
  private:
+  std::unique_ptr<datastore::BlobClient> MakeBlobs(const RoleConfig& config,
+                                                   const calls::SecurityPtr& security,
+                                                   const RootKeyPtr& root_key) {
+    metadata::VaultPtr vault = security != nullptr ? metadata::MakeRemoteVault(client_->Channels())
+                                                   : metadata::MakeVault(client_.get(), root_key);
+    datastore::BlobClientOptions blob_options = FrontEndBlobOptions();
+    blob_options.az = config.az;
+    return datastore::MakeCachingBlobClient(
+        WithBucketForReading(MakeRemoteBlobClient(security, blob_options, client_->router()),
+                             client_.get(), std::move(vault),
+                             absl::StrCat(AdvertisedHost(config), " in ", config.az)),
+        std::make_shared<datastore::BlobCache>(config.read_cache_bytes));
+  }
+
   rpc::IoPool io_{UsableProcessors()};
   std::unique_ptr<nfs4::FrontEnd> front_end_;
   std::unique_ptr<FollowingClient> client_;

@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "cli/connection/access_notice.h"
+#include "cli/connection/download_notice.h"
 #include "cli/connection/efs_command.h"
 #include "cli/fs/access_options.h"
 #include "cli/fs/copy_progress.h"
@@ -125,7 +126,9 @@ void WarnOfDuplicateName(EfsCalls& calls, const std::string& id, const std::stri
 absl::StatusOr<json::object> BeginCreation(EfsCalls& calls, const NewFsOptions& options) {
   json::object request = Request(options, calls.can_encrypt());
   if (options.source.empty()) return calls.Call("CreateFileSystem", request);
-  OPENEFS_ASSIGN_OR_RETURN(request["FileSystemId"], calls.FindFileSystem(options.source));
+  OPENEFS_ASSIGN_OR_RETURN(const std::string source, calls.FindFileSystem(options.source));
+  request["FileSystemId"] = source;
+  NoteDownload(calls, source, "The copy");
   return calls.Call("CopyFileSystem", request);
 }
 

@@ -9,12 +9,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/connection/download_notice.h"
 #include "cli/connection/efs_command.h"
 #include "cli/connection/find_kms.h"
 #include "cli/connection/find_root_key.h"
 #include "cli/fs/access_options.h"
 #include "cli/fs/fs_settings.h"
 #include "cli/input/command.h"
+#include "cli/input/confirm.h"
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
@@ -34,6 +36,7 @@ struct UpdateFsOptions : EfsOptions {
   control::Restrictions restrictions;
   bool new_data_key = false;
   bool undelete = false;
+  bool yes = false;
 };
 
 absl::Status ChangeKey(EfsCalls& calls, const UpdateFsOptions& options, const std::string& id) {
@@ -117,6 +120,10 @@ std::vector<Step> StepsOf(EfsCalls& calls, const UpdateFsOptions& options, const
 absl::Status Update(EfsCalls& calls, const UpdateFsOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
+  if (options.settings.archive_after_days.value_or(0) != 0)
+    NoteDownload(calls, *id, "Moving files from IA to Archive");
+  if (options.new_data_key && NoteDownload(calls, *id, "A new data key") && !options.yes)
+    OPENEFS_RETURN_IF_ERROR(ConfirmByTyping("download"));
   std::vector<const char*> changed;
   for (const Step& step : StepsOf(calls, options, *id)) {
     if (!step.is_asked) continue;
@@ -147,6 +154,7 @@ void AddFsUpdateCommand(CLI::App& fs, int* exit_code) {
   AddAccessOptions(*what, &options->restrictions);
   AddFsSettingsOptions(*what, &options->settings);
   what->require_option();
+  update->add_flag("--yes", options->yes, "Do not ask before a new data key downloads cold data");
   update->add_option("--owner", options->owner,
                      "Owning account, to set the limits of another account's file system");
   AddEfsOptions(*update, options.get());

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "cli/connection/access_notice.h"
+#include "cli/connection/download_notice.h"
 #include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
@@ -44,6 +45,7 @@ absl::Status RunReplicationCreate(EfsCalls& calls, const ReplicationCreateOption
   if (!id.ok()) return id.status();
   const auto destination = DestinationMembers(calls, options);
   if (!destination.ok()) return destination.status();
+  NoteDownload(calls, *id, "The first sync");
   boost::json::object members = {{"SourceFileSystemId", *id}};
   members["Destinations"].emplace_array().emplace_back(*destination);
   auto replication = calls.Call("CreateReplicationConfiguration", members);

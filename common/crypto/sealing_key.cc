@@ -19,6 +19,7 @@ constexpr char kVersion = 1;
 constexpr size_t kNonceBytes = 12;
 constexpr size_t kTagBytes = 16;
 constexpr size_t kSecretAt = 1 + kNonceBytes;
+static_assert(kSecretAt + kTagBytes == SealingKey::kOverheadBytes);
 
 using Context = std::unique_ptr<EVP_CIPHER_CTX, tls::Free<EVP_CIPHER_CTX_free>>;
 

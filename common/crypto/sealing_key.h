@@ -15,6 +15,7 @@ namespace openefs {
 class SealingKey {
  public:
   static constexpr size_t kBytes = 32;
+  static constexpr size_t kOverheadBytes = 29;  // by which a sealed text is longer
 
   // `older`: keys that it has taken the place of. They open what they have sealed, and seal
   // nothing.

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
 #include "common/byte_size.h"
+#include "common/cold_bucket.h"
 #include "common/return_if_error.h"
 #include "common/shards.h"
 #include "common/text.h"
@@ -105,7 +106,8 @@ absl::Status CheckRowsFit(const BackupEngineContext& engine, uint64_t rows) {
 
 // A restore that cannot fit waits before it has written anything.
 absl::Status CheckRoomToContinue(const BackupEngineContext& engine,
-                                 const pb::BackupJob::Restore& restore, TransferRoom& room) {
+                                 const pb::BackupJob::Restore& restore, bool has_lifecycle,
+                                 TransferRoom& room) {
   const bool is_by_path = !restore.directory().empty();
   if (is_by_path) {
     OPENEFS_RETURN_IF_ERROR(
@@ -115,7 +117,9 @@ absl::Status CheckRoomToContinue(const BackupEngineContext& engine,
   if (checkpoint.position().phase() != pb::RestorePosition::COPY ||
       checkpoint.progress().rows() != 0)
     return absl::OkStatus();
-  OPENEFS_RETURN_IF_ERROR(room.CheckFits(/*only_standard=*/is_by_path));
+  // Files that are restored by path are written as a client writes them.
+  const bool move_early = has_lifecycle && UsesBucket(engine.job.cluster->map());
+  OPENEFS_RETURN_IF_ERROR(room.CheckFits(/*only_standard=*/is_by_path && !move_early));
   return CheckRowsFit(engine, checkpoint.progress().total_rows());
 }
 
@@ -130,7 +134,8 @@ absl::Status ContinueRestoreJob(ActiveBackupJob& job, const pb::EfsFileSystem& f
                     file_system.zone(),
                     progress.total_bytes() - std::min(progress.total_bytes(), progress.bytes()));
   engine->place_data = std::bind_front(&TransferRoom::Place, &room);
-  const absl::Status space = CheckRoomToContinue(*engine, restore, room);
+  const absl::Status space =
+      CheckRoomToContinue(*engine, restore, NamesColdClass(file_system.lifecycle()), room);
   if (!space.ok()) return PauseIfFull(job, space);
   const RestoreTask task{job.record().id(),     PointToRestore(job.record()),
                          restore.directory(),   {restore.paths().begin(), restore.paths().end()},

@@ -16,10 +16,12 @@
 #include "metadata/client/record_store.h"
 #include "metadata/secrets/access_secret.h"
 #include "metadata/secrets/backup_store_record.h"
+#include "metadata/secrets/bucket_record.h"
 #include "metadata/secrets/cluster_authority.h"
 #include "metadata/secrets/master_key.h"
 #include "metadata/secrets/notice_settings_record.h"
 #include "metadata/secrets/root_key_claim.h"
+#include "proto/bucket_keys.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -99,7 +101,10 @@ absl::StatusOr<RoundEnd> SealAnewJob::RunRound(JobContext& context) {
   const auto notices = SealAllAnew<pb::SealedNoticeSettings>(context, records, *root_key_,
                                                              metadata::kNoticeSettingsKey);
   if (!notices.ok()) return notices.status();
-  if (!*notices) return RoundEnd::kMore;
+  const auto bucket =
+      SealAllAnew<pb::BucketRecord>(context, records, *root_key_, bucket_keys::kRecord);
+  if (!bucket.ok()) return bucket.status();
+  if (!*notices || !*bucket) return RoundEnd::kMore;
   if (newest == proofs->value) return RoundEnd::kIdle;
   const auto changed = records.Change(metadata::RecordChange().Replace(*proofs, newest));
   if (!changed.ok()) return changed.status();

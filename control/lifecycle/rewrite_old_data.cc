@@ -17,16 +17,14 @@
 #include "common/return_if_error.h"
 #include "common/shards.h"
 #include "control/lifecycle/jobs.h"
-#include "control/lifecycle/rewrite_run.h"
+#include "control/lifecycle/old_data_list.h"
 #include "control/lifecycle/rewrite_share.h"
-#include "control/lifecycle/wide_blobs.h"
 #include "control/placement/headroom.h"
 #include "control/records/test_scale.h"
 #include "control/scheduler/job.h"
 #include "metadata/client/cluster_time.h"
 #include "metadata/client/each_record.h"
 #include "metadata/client/record_store.h"
-#include "metadata/contract/merge_key.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -77,24 +75,13 @@ absl::StatusOr<uint64_t> RewriteOldDataJob::RewriteListed(JobContext& context, G
                                                           const metadata::DataHome& home,
                                                           pb::EfsKeyChange* pass) {
   const int64_t began_ms = context.clock.MonotonicMs();
-  const int listed = runs.merges_size() - 1;
-  pass->set_after(runs.merges(listed).key());
-  const int kept = pass->after().empty()
-                       ? listed
-                       : RunsOfFilledBlobs(context.cluster->map(), home.zone, runs, listed);
-  if (kept < listed)
-    pass->set_after(metadata::OldDataFrom(runs.merges(kept).key(), runs.merges(kept).offset()));
-  std::vector<Rewrite> rewrites;
-  for (int i = 0; i < kept; ++i) rewrites.push_back({std::move(*runs.mutable_merges(i)), home});
-  for (const pb::TrackExtents& track : runs.track())
-    OPENEFS_RETURN_IF_ERROR(TrackRows(context, group, track));
-  if (!rewrites.empty() || !runs.track().empty() || runs.skipped()) pass->set_found(true);
-  has_backlog_ |= runs.divided() && !rewrites.empty() && !pass->after().empty();
-  const RewriteOptions options = {.old_data = true, .divided = runs.divided()};
-  OPENEFS_ASSIGN_OR_RETURN(const Rewritten rewritten,
-                           RewriteRuns(context, group, std::move(rewrites), options));
-  window_.Note(rewritten.bytes, context.clock.MonotonicMs() - began_ms);
-  return rewritten.bytes;
+  OPENEFS_ASSIGN_OR_RETURN(const OldDataStep step,
+                           RewriteOldData(context, group, std::move(runs), home));
+  pass->set_after(step.after);
+  if (step.found) pass->set_found(true);
+  has_backlog_ |= step.has_more;
+  window_.Note(step.bytes, context.clock.MonotonicMs() - began_ms);
+  return step.bytes;
 }
 
 std::string WithoutByteCount(pb::EfsKeyChange change) {
@@ -173,7 +160,6 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
   const bool is_in_transfer = metadata::RefusalOf(listed.status()) == pb::FS_GRACE;
   if (is_in_transfer) return RoundEnd::kDone;
   if (!listed.ok()) return listed.status();
-  if (listed->merges().merges().empty()) return absl::InternalError("a list without an end");
   // A group below feature version 29 gives all its work to whoever asks.
   if (!leads && !listed->merges().divided()) return RoundEnd::kIdle;
   OPENEFS_ASSIGN_OR_RETURN(

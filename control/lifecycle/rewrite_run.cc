@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include "common/cold_bucket.h"
 #include "common/log.h"
 #include "common/shards.h"
 #include "control/lifecycle/stopped_rewrites.h"
@@ -65,8 +66,10 @@ Pool PoolOf(const Rewrite& rewrite) {
 }
 
 // A read of a blob whose nodes are away would keep the job from other files until it gives up.
-bool IsReadable(const pb::ClusterMap& map, const BlobParts& parts) {
-  return std::ranges::all_of(parts, [&map](const auto& part) {
+bool IsReadable(JobContext& context, const BlobParts& parts) {
+  const pb::ClusterMap& map = context.cluster->map();
+  return std::ranges::all_of(parts, [&](const auto& part) {
+    if (part.first.in_bucket()) return context.blobs.ReachesBucket(/*writes=*/false);
     const auto& groups = map.placement_groups();
     const auto group =
         std::ranges::find(groups, part.first.placement_group(), &pb::PlacementGroup::id);
@@ -75,6 +78,25 @@ bool IsReadable(const pb::ClusterMap& map, const BlobParts& parts) {
     const auto is_up = [&map](NodeId id) { return IsUp(map, id); };
     return code == nullptr || std::ranges::count_if(group->node_ids(), is_up) >= code->k;
   });
+}
+
+bool DisksTakeRewrites(const pb::ClusterMap& map, const Pool& pool) {
+  const auto takes = [&map](NodeId id) { return IsUp(map, id) && !FindDataNode(map, id)->full(); };
+  bool has_groups = false;
+  for (const pb::PlacementGroup& group : map.placement_groups()) {
+    const datastore::CodeSpec* code = datastore::FindCode(group.code());
+    if (Pool::Of(group) != pool || code == nullptr) continue;
+    has_groups = true;
+    const bool is_cold = pool.storage_class != StorageClass::kStandard;
+    const int places = std::max(group.node_ids_size(), 1);
+    const int needed = is_cold ? places : std::min(places, code->DegradedQuorum());
+    if (std::ranges::count_if(group.node_ids(), takes) >= needed) return true;
+  }
+  return pool == Pool() && !has_groups;  // the map is older than the cluster's first file
+}
+
+bool BucketTakes(const pb::ClusterMap& map, const Pool& pool) {
+  return UsesBucket(map) && pool.storage_class != StorageClass::kStandard;
 }
 
 // Calls that run beside each other. What follows from each answer happens on the job's thread.
@@ -124,13 +146,16 @@ class Rewriting {
   // A run that cannot be read now is left for a later pass.
   void Add(Rewrite& rewrite) {
     BlobParts parts = PartsOf(rewrite.run.plan());
-    if (!IsReadable(context_.cluster->map(), parts)) return;
+    if (!IsReadable(context_, parts)) return;
     if (!options_.divided || filler_.Add(rewrite.run, PoolOf(rewrite))) tasks_.emplace_back();
     tasks_.back().runs.push_back({&rewrite, std::move(parts)});
     ++tasks_.back().unread;
   }
 
   absl::StatusOr<Rewritten> Run() {
+    for (Task& task : tasks_) task.in_bucket = GoesToBucket(task);
+    if (!context_.blobs.ReachesBucket(/*writes=*/true))
+      std::erase_if(tasks_, [](const Task& task) { return task.in_bucket; });
     for (size_t i = 0; i < tasks_.size(); ++i) {
       for (Source& source : tasks_[i].runs) Read(i, source, source.parts.begin());
     }
@@ -156,10 +181,25 @@ class Rewriting {
   struct Task {
     std::vector<Source> runs;
     size_t unread = 0;
+    bool in_bucket = false;
     std::optional<datastore::WrittenBlob> blob;
 
     const Rewrite& first() const { return *runs.front().rewrite; }
+    uint64_t Bytes() const {
+      uint64_t bytes = 0;
+      for (const Source& source : runs) bytes += metadata::BytesOf(source.rewrite->run.plan());
+      return bytes;
+    }
   };
+
+  // A short blob that waited for the disks would keep large files from moving.
+  bool GoesToBucket(const Task& task) const {
+    const pb::ClusterMap& map = context_.cluster->map();
+    const Pool pool = PoolOf(task.first());
+    return BucketTakes(map, pool) &&
+           (task.Bytes() >= kLeastObjectBytes || !DisksTakeRewrites(map, pool) ||
+            !CheckHeadroom(map, pool).ok());
+  }
 
   bool FollowsInFile(size_t i) const {
     return !options_.divided && i > 0 && i < tasks_.size() &&
@@ -188,10 +228,8 @@ class Rewriting {
 
   void Write(size_t i) {
     Task& task = tasks_[i];
-    uint64_t length = 0;
-    for (const Source& source : task.runs) length += metadata::BytesOf(source.rewrite->run.plan());
     std::string bytes;
-    bytes.reserve(length);
+    bytes.reserve(task.Bytes());
     for (Source& source : task.runs)
       Assemble(source.rewrite->run.plan(), std::exchange(source.parts, {}), &bytes);
     const auto then = [this, i](absl::StatusOr<datastore::WrittenBlob> written) {
@@ -199,9 +237,10 @@ class Rewriting {
       tasks_[i].blob = *written;
       if (options_.divided) Commit(i, 0);
     };
-    context_.blobs.Write({Buffer::FromString(std::move(bytes))},
-                         {task.first().home.key, PoolOf(task.first()), task.first().requester},
-                         calls_.Expect(then));
+    context_.blobs.Write(
+        {Buffer::FromString(std::move(bytes))},
+        {task.first().home.key, PoolOf(task.first()), task.first().requester, task.in_bucket},
+        calls_.Expect(then));
   }
 
   // Unless the list is divided, the runs of one file are committed in order. They are all as of one
@@ -272,22 +311,11 @@ class Rewriting {
 }  // namespace
 
 bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool) {
-  const auto takes = [&map](NodeId id) { return IsUp(map, id) && !FindDataNode(map, id)->full(); };
-  bool has_groups = false;
-  for (const pb::PlacementGroup& group : map.placement_groups()) {
-    const datastore::CodeSpec* code = datastore::FindCode(group.code());
-    if (Pool::Of(group) != pool || code == nullptr) continue;
-    has_groups = true;
-    const bool is_cold = pool.storage_class != StorageClass::kStandard;
-    const int places = std::max(group.node_ids_size(), 1);
-    const int needed = is_cold ? places : std::min(places, code->DegradedQuorum());
-    if (std::ranges::count_if(group.node_ids(), takes) >= needed) return true;
-  }
-  return pool == Pool() && !has_groups;  // the map is older than the cluster's first file
+  return BucketTakes(map, pool) || DisksTakeRewrites(map, pool);
 }
 
 bool TakesMoves(const pb::ClusterMap& map, const Pool& pool) {
-  return TakesRewrites(map, pool) && CheckHeadroom(map, pool).ok();
+  return BucketTakes(map, pool) || (DisksTakeRewrites(map, pool) && CheckHeadroom(map, pool).ok());
 }
 
 absl::Status TrackRows(JobContext& context, GroupId group, const pb::TrackExtents& track) {

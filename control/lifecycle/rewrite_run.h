@@ -19,7 +19,8 @@ struct Rewrite {
 
 // A Standard pool does while it takes clients' writes.
 // A colder pool does while it has a group whose nodes are all up and have room: data that is safe
-// where it is must not trade that for a blob that lacks fragments from the start.
+// where it is must not trade that for a blob that lacks fragments from the start. A bucket
+// always does.
 bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool);
 // The same for class moves and new keys. Unlike merges they free nothing, so they need headroom.
 bool TakesMoves(const pb::ClusterMap& map, const Pool& pool);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/cold_bucket.h"
 #include "common/limits.h"
 #include "datastore/codes/code_table.h"
 #include "metadata/contract/plan_bytes.h"
@@ -12,6 +13,7 @@ namespace {
 // 0: runs do not share blobs there. Clients write and overwrite Standard by the MiB.
 uint64_t WideBlobBytes(const pb::ClusterMap& map, const Pool& pool) {
   if (pool.storage_class == StorageClass::kStandard) return 0;
+  if (UsesBucket(map)) return kMostObjectBytes;
   int k = 0;
   for (const pb::PlacementGroup& group : map.placement_groups()) {
     const datastore::CodeSpec* code = datastore::FindCode(group.code());

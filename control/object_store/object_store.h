@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -46,6 +47,25 @@ class ObjectStore {
   absl::Status List(const std::string& prefix, Visitor visit) {
     return ListWithSizes(prefix, [&](const std::string& name, uint64_t) { return visit(name); });
   }
+
+  // The first `limit` objects below `prefix` whose names sort behind `after`, with their sizes.
+  // Fewer are the last ones.
+  using Page = std::map<std::string, uint64_t>;
+  virtual absl::StatusOr<Page> ListAfter(const std::string& prefix, const std::string& after,
+                                         size_t limit) {
+    Page page;
+    const absl::Status listed = ListWithSizes(prefix, [&](const std::string& name, uint64_t bytes) {
+      if (name > after) page[name] = bytes;
+      if (page.size() > limit) page.erase(std::prev(page.end()));
+      return absl::OkStatus();
+    });
+    if (!listed.ok()) return listed;
+    return page;
+  }
+
+  // The store's own rule that deletes the objects below `prefix` or makes them unreadable, for
+  // people. Empty: there is none.
+  virtual absl::StatusOr<std::string> DescribeExpiry(const std::string& /*prefix*/) { return ""; }
 
   // Deleting a missing object succeeds.
   virtual absl::Status Delete(const std::string& name) = 0;

@@ -24,8 +24,6 @@ namespace {
 constexpr int kS3Attempts = 6;
 // Amazon needs two at most: to the region, and to a facility within it.
 constexpr int kMaxS3Redirects = 5;
-// Lets a pack pass a link of 1 Mbit/s. A dead connection hits the stall timeout much earlier.
-constexpr int64_t kS3TimeoutMs = 15 * 60'000;
 constexpr size_t kMaxS3MessageBytes = 300;
 
 bool IsExpiredToken(const std::string& code) {
@@ -34,7 +32,8 @@ bool IsExpiredToken(const std::string& code) {
 
 // UNAVAILABLE means that a retry may help.
 absl::StatusCode CodeOfS3Error(int status, const std::string& code) {
-  if (status == 404 && (code == "NoSuchKey" || code == "NoSuchVersion"))
+  if (status == 404 &&
+      (code == "NoSuchKey" || code == "NoSuchVersion" || code == "NoSuchLifecycleConfiguration"))
     return absl::StatusCode::kNotFound;
   if (status == 412) return absl::StatusCode::kAlreadyExists;
   if (status == 501 || code == "NotImplemented") return absl::StatusCode::kUnimplemented;
@@ -115,10 +114,12 @@ S3Client::S3Client(S3Options options, S3Address address, std::shared_ptr<StopSig
 absl::StatusOr<HttpResponse> S3Client::Send(S3Request request) {
   AddS3Checksums(request);
   Backoff backoff(options_.first_backoff_ms, options_.first_backoff_ms << kS3Attempts);
+  const int64_t last_ms = SystemClock::Get()->MonotonicMs() + options_.patience.retry_ms;
   for (int attempt = 1;; ++attempt) {
     absl::StatusOr<HttpResponse> response = SendFollowingRedirects(request);
     if (response.ok()) return response;
-    if (!absl::IsUnavailable(response.status()) || attempt == kS3Attempts) {
+    if (!absl::IsUnavailable(response.status()) || attempt == kS3Attempts ||
+        SystemClock::Get()->MonotonicMs() > last_ms) {
       const S3Url url = address().UrlOf(request.name, "");
       return absl::Status(response.status().code(),
                           absl::StrCat(request.method, " ", url.origin, url.target, ": ",
@@ -205,10 +206,12 @@ absl::StatusOr<Credentials> S3Client::CurrentCredentials() {
 std::unique_ptr<HttpClient> S3Client::TakeConnection() {
   MutexLock lock(mu_);
   if (idle_connections_.empty()) {
-    return std::make_unique<HttpClient>("", signal_,
-                                        HttpClientOptions{.timeout_ms = kS3TimeoutMs,
-                                                          .max_response_bytes = kMaxObjectBytes,
-                                                          .ca_pem = options_.ca_pem});
+    return std::make_unique<HttpClient>(
+        "", signal_,
+        HttpClientOptions{.timeout_ms = options_.patience.request_ms,
+                          .stall_timeout_s = options_.patience.stall_s,
+                          .max_response_bytes = kMaxObjectBytes,
+                          .ca_pem = options_.ca_pem});
   }
   std::unique_ptr<HttpClient> connection = std::move(idle_connections_.back());
   idle_connections_.pop_back();

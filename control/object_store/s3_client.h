@@ -20,6 +20,13 @@ namespace openefs::control {
 // Enough for a petabyte of packs, and ends the listing of a server that never does.
 inline constexpr int kMaxS3ListPages = 100'000;
 
+struct S3Patience {
+  int64_t retry_ms = INT32_MAX;  // a request that has failed later than this is not repeated
+  int64_t stall_s = 60;          // without any bytes in either direction
+  // Lets a pack pass a link of 1 Mbit/s. A dead connection stalls much earlier.
+  int64_t request_ms = int64_t{15} * 60'000;
+};
+
 struct S3Options {
   std::string url;       // s3://BUCKET[/PREFIX]
   std::string endpoint;  // http[s]://HOST[:PORT]
@@ -28,6 +35,8 @@ struct S3Options {
   std::string ca_pem = {};
   int64_t first_backoff_ms = 200;  // doubles with each retry
   std::string addressing = {};     // see ParseS3Address
+  std::string storage_class = {};  // of new objects; empty: the bucket's default
+  S3Patience patience = {};
 };
 
 struct S3Request {

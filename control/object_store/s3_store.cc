@@ -7,6 +7,7 @@
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/http/xml_fields.h"
+#include "control/object_store/s3_lifecycle.h"
 
 namespace openefs::control {
 namespace {
@@ -17,11 +18,16 @@ S3Request PutObjectRequest(const std::string& name, std::string bytes) {
 
 class S3Store final : public ObjectStore {
  public:
-  explicit S3Store(std::unique_ptr<S3Client> client)
-      : client_(std::move(client)), prefix_(client_->address().prefix) {}
+  S3Store(std::unique_ptr<S3Client> client, std::string storage_class)
+      : client_(std::move(client)),
+        prefix_(client_->address().prefix),
+        storage_class_(std::move(storage_class)) {}
 
   absl::Status Put(const std::string& name, std::string bytes) override {
-    return client_->Send(PutObjectRequest(name, std::move(bytes))).status();
+    S3Request request = PutObjectRequest(name, std::move(bytes));
+    if (!storage_class_.empty())
+      request.headers.emplace_back("x-amz-storage-class", storage_class_);
+    return client_->Send(std::move(request)).status();
   }
 
   // The two reads stand in for the condition on a server that ignores or refuses it. The second
@@ -42,19 +48,28 @@ class S3Store final : public ObjectStore {
   }
 
   absl::Status ListWithSizes(const std::string& prefix, SizeVisitor visit) override {
-    std::string token;
-    for (int pages = 0; pages < kMaxS3ListPages; ++pages) {
-      std::string query = "list-type=2&prefix=" + PercentEncode(prefix_ + prefix);
-      if (!token.empty()) query += "&continuation-token=" + PercentEncode(token);
-      OPENEFS_ASSIGN_OR_RETURN(const HttpResponse response, client_->Send({"GET", "", query}));
-      const XmlFields page(response.body);
-      OPENEFS_RETURN_IF_ERROR(VisitPage(page, prefix, visit));
-      if (page.First("/ListBucketResult/IsTruncated") == "false") return absl::OkStatus();
-      const std::string next = page.First("/ListBucketResult/NextContinuationToken");
-      if (next.empty() || next == token) break;
-      token = next;
-    }
-    return client_->MalformedListing();
+    return ListPages(prefix, "", visit, [] { return false; });
+  }
+
+  absl::StatusOr<Page> ListAfter(const std::string& prefix, const std::string& after,
+                                 size_t limit) override {
+    Page page;
+    std::string last = after;
+    const auto add = [&](const std::string& name, uint64_t bytes) {
+      if (name <= std::exchange(last, name))
+        return absl::FailedPreconditionError("the server does not list objects in their order");
+      if (page.size() < limit) page[name] = bytes;
+      return absl::OkStatus();
+    };
+    OPENEFS_RETURN_IF_ERROR(ListPages(prefix, after, add, [&] { return page.size() == limit; }));
+    return page;
+  }
+
+  absl::StatusOr<std::string> DescribeExpiry(const std::string& prefix) override {
+    const absl::StatusOr<HttpResponse> rules = client_->Send({"GET", "", "lifecycle="});
+    if (absl::IsNotFound(rules.status())) return "";
+    if (!rules.ok()) return rules.status();
+    return FindExpiryRule(rules->body, prefix_ + prefix);
   }
 
   // Names no version, so a versioned bucket keeps the data and Object Lock permits the request.
@@ -64,6 +79,26 @@ class S3Store final : public ObjectStore {
   }
 
  private:
+  absl::Status ListPages(const std::string& prefix, const std::string& after, SizeVisitor visit,
+                         absl::FunctionRef<bool()> has_enough) {
+    std::string token;
+    for (int pages = 0; pages < kMaxS3ListPages; ++pages) {
+      std::string query = "list-type=2&prefix=" + PercentEncode(prefix_ + prefix);
+      if (!token.empty()) query += "&continuation-token=" + PercentEncode(token);
+      if (token.empty() && !after.empty())
+        query += "&start-after=" + PercentEncode(prefix_ + after);
+      OPENEFS_ASSIGN_OR_RETURN(const HttpResponse response, client_->Send({"GET", "", query}));
+      const XmlFields page(response.body);
+      OPENEFS_RETURN_IF_ERROR(VisitPage(page, prefix, visit));
+      if (page.First("/ListBucketResult/IsTruncated") == "false" || has_enough())
+        return absl::OkStatus();
+      const std::string next = page.First("/ListBucketResult/NextContinuationToken");
+      if (next.empty() || next == token) break;
+      token = next;
+    }
+    return client_->MalformedListing();
+  }
+
   absl::Status VisitPage(const XmlFields& page, const std::string& prefix,
                          SizeVisitor visit) const {
     const std::vector<std::string> keys = page.All("/ListBucketResult/Contents/Key");
@@ -81,14 +116,16 @@ class S3Store final : public ObjectStore {
 
   const std::unique_ptr<S3Client> client_;
   const std::string prefix_;
+  const std::string storage_class_;
 };
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ObjectStore>> MakeS3Store(S3Options options,
                                                          std::shared_ptr<StopSignal> signal) {
+  std::string storage_class = options.storage_class;
   OPENEFS_ASSIGN_OR_RETURN(auto client, S3Client::Make(std::move(options), std::move(signal)));
-  return std::make_unique<S3Store>(std::move(client));
+  return std::make_unique<S3Store>(std::move(client), std::move(storage_class));
 }
 
 }  // namespace openefs::control

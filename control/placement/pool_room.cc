@@ -30,6 +30,7 @@ double SpareBytesOf(const pb::DataNodeStatus& node, PoolRoom::Space space) {
 
 PoolRoom::PoolRoom(const pb::ClusterMap& map, const DataNodeStatuses& nodes,
                    const std::vector<Pool>& pools, Space space) {
+  std::set<NodeId> counted;
   for (const Pool& pool : pools) {
     std::set<NodeId> members;
     double least_per_byte = 0;
@@ -53,7 +54,11 @@ PoolRoom::PoolRoom(const pb::ClusterMap& map, const DataNodeStatuses& nodes,
       const uint64_t volume_id = status->second.volume_id();
       const Volume volume(MachineOf(*record), volume_id != 0 ? volume_id : ~uint64_t{id});
       disks.volumes.insert(volume);
-      spare_bytes_[volume] = SpareBytesOf(status->second, space);
+      if (space != Space::kInUse) {
+        spare_bytes_[volume] = SpareBytesOf(status->second, space);
+      } else if (counted.insert(id).second) {
+        spare_bytes_[volume] += static_cast<double>(status->second.live_bytes());
+      }
     }
     disks.unheard_factor =
         static_cast<double>(members.size()) / static_cast<double>(std::max<size_t>(heard, 1));

@@ -24,6 +24,7 @@ class PoolRoom {
     kFree,
     kAfterCompaction,  // also what dead records take
     kWhenEmpty,
+    kInUse,  // not room, but what live fragments take
   };
 
   // A pool that does not exist yet counts as it would be made. Nodes without a status count as the

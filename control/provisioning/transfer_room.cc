@@ -5,9 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/byte_size.h"
+#include "common/cold_bucket.h"
 #include "common/return_if_error.h"
 #include "control/nodes/data_nodes.h"
 #include "control/placement/headroom.h"
+#include "control/placement/standard_fill.h"
 #include "control/provisioning/bootstrap.h"
 
 namespace openefs::control {
@@ -29,7 +31,8 @@ const DataNodeStatuses& TransferRoom::Statuses() {
 absl::Status TransferRoom::CheckFits(bool only_standard) {
   const MutexLock lock(mu_);
   const std::vector<Pool> pools(pools_.begin(), only_standard ? pools_.begin() + 1 : pools_.end());
-  if (Statuses().empty()) return absl::OkStatus();
+  if (Statuses().empty() || (!only_standard && UsesBucket(cluster_.state->map())))
+    return absl::OkStatus();
   const uint64_t room =
       PoolRoom(cluster_.state->map(), Statuses(), pools, PoolRoom::Space::kAfterCompaction)
           .Of(pools);
@@ -61,10 +64,23 @@ Pool TransferRoom::Choose() const {
   return best;
 }
 
+DataPlacement TransferRoom::PlaceBesideBucket(uint64_t bytes) {
+  const Pool& standard = pools_.front();
+  if (!is_short_.has_value())
+    is_short_ = StandardFill(cluster_.state->map(), Statuses(), standard.zone).IsShort();
+  const uint64_t room = RoomIn(standard);
+  const bool is_cold = *is_short_ || std::max(bytes_left_, bytes) >= room / 2;
+  if (!is_cold) room_->Spend(standard, bytes);
+  bytes_left_ -= std::min(bytes_left_, bytes);
+  return {is_cold ? StorageClass::kInfrequentAccess : StorageClass::kStandard, room > 0, is_cold,
+          *is_short_ || room == 0};
+}
+
 absl::StatusOr<DataPlacement> TransferRoom::Place(uint64_t bytes) {
   const MutexLock lock(mu_);
   const pb::ClusterMap& map = cluster_.state->map();
   if (!room_.has_value()) room_.emplace(map, Statuses(), pools_, PoolRoom::Space::kFree);
+  if (UsesBucket(map)) return PlaceBesideBucket(bytes);
   const Pool pool = Choose();
   if (RoomIn(pool) == 0) {
     OPENEFS_RETURN_IF_ERROR(CheckHeadroom(map, pool));

@@ -3,7 +3,7 @@
 //
 // A stream does not say which files were cold. Data goes to Standard unless it would take over half
 // of the room there while a colder class has more on other disks. Files come in the order of their
-// creation, so the oldest go to that class.
+// creation, so the oldest go to that class. A bucket always has more room.
 #pragma once
 
 #include <cstdint>
@@ -47,6 +47,7 @@ class TransferRoom {
   const DataNodeStatuses& Statuses() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   uint64_t RoomIn(const Pool& pool) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   Pool Choose() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  DataPlacement PlaceBesideBucket(uint64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const Cluster cluster_;
   const std::vector<Pool> pools_;  // Standard is the first
@@ -55,6 +56,7 @@ class TransferRoom {
   uint64_t bytes_left_ ABSL_GUARDED_BY(mu_);
   std::optional<DataNodeStatuses> statuses_ ABSL_GUARDED_BY(mu_);
   std::optional<PoolRoom> room_ ABSL_GUARDED_BY(mu_);
+  std::optional<bool> is_short_ ABSL_GUARDED_BY(mu_);  // Standard, by StandardFill
 };
 
 }  // namespace openefs::control

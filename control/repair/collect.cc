@@ -199,6 +199,10 @@ void CollectJob::CollectBatch(JobContext& context, Round& round) {
     for (const pb::CollectableResult::Blob& blob : page.listed.blobs()) {
       const BlobId id = FromProto(blob.id());
       const DeletionTargets::Group& target = targets.Of(id);
+      if (id.in_bucket()) {  // sweep_bucket deletes its object, much later
+        finish.add_keys(blob.key());
+        continue;
+      }
       // Without any node that is up nothing was deleted yet.
       if (target.places.empty() || !std::ranges::all_of(target.places, has_deleted)) {
         cursors_[page.group].passed_failed = true;

@@ -31,6 +31,7 @@ bool IsOneZoneId(uint16_t id) {
 // Skips the groups in `seen`, so a map that lacks none costs a few calls.
 absl::Status AddLostOf(const std::shared_ptr<StopSignal>& signal, metadata::MetadataClient& client,
                        GroupId group, std::set<uint16_t>* seen, std::set<uint16_t>* lost) {
+  seen->insert(std::begin(kBucketGroups), std::end(kBucketGroups));
   BlobId after;
   while (true) {
     uint32_t next = after.placement_group();

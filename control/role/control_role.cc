@@ -4,6 +4,7 @@
 #include <vector>
 #include "control/backup/jobs.h"
 #include "control/backup/store_prober.h"
+#include "control/bucket/jobs.h"
 #include "control/groups/circuit_breaker.h"
 #include "control/groups/jobs.h"
 #include "control/groups/lagging_replicas.h"
@@ -62,6 +63,9 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakePackFilesJob([keys](FileSystemId id) { return keys->Find(id); },
                                   WatchMetadataSpace(replicas)));
   jobs.push_back(MakeLifecycleJob());
+  jobs.push_back(MakeRelieveDisksJob());
+  jobs.push_back(MakeMoveColdDataJob([keys](FileSystemId id) { return keys->Find(id); }));
+  jobs.push_back(MakeSweepBucketJob(root_key));
   jobs.push_back(MakeRestoreSnapshotsJob());
   jobs.push_back(MakeEndAbandonedTransfersJob());
   jobs.push_back(MakeSampleMetersJob());

@@ -12,6 +12,7 @@
 #include "control/groups/group_plan.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
+#include "control/status/bucket_status.h"
 #include "control/status/disks.h"
 #include "control/status/growth_status.h"
 #include "control/status/limit_uses.h"
@@ -330,6 +331,7 @@ json::object DescribeCluster(const MetadataNodes& metadata, const Observation& s
   DescribeHosts(seen, status);
   status["disks"] = DescribeDisks(seen, verdict);
   status["usable_space"] = DescribeUsableSpace(seen);
+  status["bucket"] = DescribeBucket(seen);
   status["progress"] = AsJsonArray(DescribeProgress(seen));
   status["rebalancing_seconds_left"] = seen.rebalancing.SecondsLeft(state->time_ms());
   status["unreconciled_data_nodes"] = AsJsonArray(seen.unreconciled);

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "common/cold_bucket.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/growth.h"
 #include "control/placement/headroom.h"
@@ -125,6 +126,12 @@ void HealthChecks::CheckWritablePools() {
   for (const pb::PlacementGroup& group : map_.placement_groups()) pools.insert(Pool::Of(group));
   for (const Pool& pool : pools) {
     if (seen_.unused_zones.contains(pool.zone)) continue;
+    if (UsesBucket(map_) && pool.storage_class != StorageClass::kStandard) continue;
+    if (!CheckHeadroom(map_, pool).ok() && BucketMakesRoom(map_, pool.zone)) {
+      Add(placement.TakesAnywhere(pool) ? Health::kHealthy : Health::kDegraded, DataSafety::kSafe,
+          PoolTitle(pool) + " is low on space. Writers may wait while files move to the bucket.");
+      continue;
+    }
     if (!CheckHeadroom(map_, pool).ok()) {
       Advise(
           PoolTitle(pool) +

@@ -45,6 +45,7 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   CheckPools();
   CheckWritablePools();
   CheckRepairs();
+  CheckBucket();
   CheckZones();
   CheckLimits();
   AdviseOnFillingDisks();

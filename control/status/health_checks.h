@@ -52,6 +52,9 @@ class HealthChecks {
   // zone_checks.cc
   void CheckZones();
 
+  // bucket_status.cc
+  void CheckBucket();
+
   // backup_checks.cc
   void CheckBackups();
   void CheckBackupDisk();

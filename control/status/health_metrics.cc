@@ -6,6 +6,7 @@
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_server.h"
 #include "control/records/test_scale.h"
+#include "control/status/bucket_status.h"
 #include "control/status/disks.h"
 #include "control/status/limit_uses.h"
 #include "control/status/verdict.h"
@@ -81,6 +82,7 @@ HealthMetrics::HealthMetrics(metadata::MetadataClient* client, MetadataNodes met
         if (seen.error.ok()) ExportBackupHealth(seen.backups);
         if (seen.error.ok()) ExportViolations(seen);
         if (seen.error.ok()) ExportLimits(seen);
+        if (seen.error.ok()) ExportBucket(seen);
         ExportZones(seen);
         if (seen.error.ok()) ExportDisks(seen);
         metadata::RecordStore records(client, worker_.signal());

@@ -14,6 +14,7 @@
 #include "common/helm_release.h"
 #include "common/pool.h"
 #include "control/backup/backup_health.h"
+#include "control/bucket/bucket_records.h"
 #include "control/keys/root_key_state.h"
 #include "control/nodes/hosts.h"
 #include "control/nodes/port_probe.h"
@@ -64,6 +65,7 @@ struct Observation {
   std::map<std::string, std::string> notice_errors;  // by channel
   RootKeyState root_key;
   BackupHealth backups;
+  std::optional<BucketReport> bucket;
   std::vector<StoppedJob> stopped_jobs;
   uint64_t held_blobs = 0;     // whose deletion waits for approval
   std::string missing_hosts;   // for which a new cluster waits

@@ -120,6 +120,10 @@ absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen
   const auto backups = ReadBackupHealth(records, seen.state.time_ms());
   if (!backups.ok()) return backups.status();
   seen.backups = *backups;
+  if (const pb::ClusterMap& map = seen.state.map(); map.has_bucket()) {
+    OPENEFS_ASSIGN_OR_RETURN(seen.bucket,
+                             ReadBucketReport(records, map.bucket(), seen.state.time_ms()));
+  }
   OPENEFS_ASSIGN_OR_RETURN(seen.stopped_jobs, ListStoppedJobs(records));
   const auto halted = FindHaltedRestart(records, "");
   if (!halted.ok()) return halted.status();

@@ -5,6 +5,7 @@
 
 #include "common/assign_or_return.h"
 #include "common/blob_ids.h"
+#include "common/cold_bucket.h"
 #include "common/limits.h"
 #include "control/transfer/shard_calls.h"
 #include "control/transfer/windowed_calls.h"
@@ -24,6 +25,7 @@ struct NewBlobRows {
   std::vector<pb::ApplyRows::Row*> rows;
   std::string data;
   bool is_pack = false;
+  bool in_bucket = false;
 };
 
 uint64_t DataBytesOf(const std::vector<pb::ApplyRows::Row*>& rows) {
@@ -49,6 +51,42 @@ void MoveIntoBlobs(const std::vector<pb::ApplyRows::Row*>& rows, bool packs,
   }
 }
 
+bool FollowsInFile(const pb::ChangeRow& before, const pb::ChangeRow& row) {
+  const auto first = metadata::ParseChangeKey(before.key());
+  const auto second = metadata::ParseChangeKey(row.key());
+  return first.has_value() && second.has_value() && first->inode == second->inode &&
+         first->number + row.data().size() == second->number;
+}
+
+// Adjacent extents of a file share an object. Those that are too short for one stay in `rows`.
+void MoveIntoObjects(uint64_t least_bytes, std::vector<pb::ApplyRows::Row*>* rows,
+                     std::vector<NewBlobRows>* blobs) {
+  std::vector<std::vector<pb::ApplyRows::Row*>> runs;
+  uint64_t run_bytes = 0;
+  for (pb::ApplyRows::Row* row : std::exchange(*rows, {})) {
+    run_bytes += row->change().data().size();
+    if (runs.empty() || run_bytes > kMostObjectBytes ||
+        !FollowsInFile(runs.back().back()->change(), row->change())) {
+      runs.emplace_back();
+      run_bytes = row->change().data().size();
+    }
+    runs.back().push_back(row);
+  }
+  for (const std::vector<pb::ApplyRows::Row*>& run : runs) {
+    if (DataBytesOf(run) < least_bytes) {
+      rows->insert(rows->end(), run.begin(), run.end());
+      continue;
+    }
+    NewBlobRows& object = blobs->emplace_back(NewBlobRows{run, "", false, true});
+    object.data.reserve(DataBytesOf(run));
+    for (pb::ApplyRows::Row* row : run) {
+      row->set_packed_offset(static_cast<uint32_t>(object.data.size()));
+      row->set_packed_length(static_cast<uint32_t>(row->change().data().size()));
+      object.data += std::exchange(*row->mutable_change()->mutable_data(), {});
+    }
+  }
+}
+
 absl::Status StoreExtents(const TransferContext& context, bool takes_packs, pb::ApplyRows* apply) {
   std::vector<pb::ApplyRows::Row*> large;
   std::vector<pb::ApplyRows::Row*> small;
@@ -64,13 +102,19 @@ absl::Status StoreExtents(const TransferContext& context, bool takes_packs, pb::
                              context.place_data(DataBytesOf(large) + DataBytesOf(small)));
   }
   std::vector<NewBlobRows> blobs;
+  if (placement.in_bucket) {
+    MoveIntoObjects(placement.standard_is_short ? 0 : kLeastObjectBytes, &large, &blobs);
+    if (!placement.standard_has_room) MoveIntoObjects(0, &small, &blobs);
+  }
   MoveIntoBlobs(large, /*packs=*/false, &blobs);
   MoveIntoBlobs(small, placement.standard_has_room, &blobs);
   const auto start = [&](size_t i, auto done) {
-    const StorageClass in = blobs[i].is_pack ? StorageClass::kStandard : placement.storage_class;
-    context.blobs.Write({Buffer::FromString(std::move(blobs[i].data))},
-                        {context.home.key, {in, context.home.zone}, kMoveRequester},
-                        std::move(done));
+    const bool is_warm = blobs[i].is_pack || placement.in_bucket != blobs[i].in_bucket;
+    const StorageClass in = is_warm ? StorageClass::kStandard : placement.storage_class;
+    context.blobs.Write(
+        {Buffer::FromString(std::move(blobs[i].data))},
+        {context.home.key, {in, context.home.zone}, kMoveRequester, blobs[i].in_bucket},
+        std::move(done));
   };
   const auto finish = [&](size_t i, const datastore::WrittenBlob& written) {
     for (pb::ApplyRows::Row* row : blobs[i].rows) {

@@ -10,6 +10,7 @@
 #include "common/random.h"
 #include "common/timers.h"
 #include "common/worker_pool.h"
+#include "datastore/client/blob_cipher.h"
 #include "datastore/client/client_metrics.h"
 #include "datastore/client/delete_blobs.h"
 #include "datastore/client/map_refresh.h"
@@ -59,21 +60,6 @@ void CountRead(int64_t started_ns, bool ok, uint32_t length) {
   metrics.read.ObserveNs(NowNs() - started_ns);
   if (!ok) return metrics.failed_reads.Add();
   metrics.read_bytes.Add(length);
-}
-
-// Encrypts or decrypts what a blob holds from `offset` on. An id is never used again, so no two
-// blobs have the same key stream.
-BufferList ApplyKey(const std::string& key, const BlobId& id, uint32_t offset,
-                    const BufferList& bytes) {
-  const StreamCipher cipher(key, absl::StrCat("blob ", id.high, " ", id.low));
-  BufferList applied;
-  for (const Buffer& piece : bytes) {
-    MutableBuffer out(piece.size());
-    cipher.Apply(offset, piece.view(), out.data());
-    offset += static_cast<uint32_t>(piece.size());
-    applied.push_back(std::move(out).Freeze());
-  }
-  return applied;
 }
 
 // For an operation on `bytes` of `group`, which lacks the nodes for it. False: too many wait

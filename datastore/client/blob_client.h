@@ -45,6 +45,7 @@ struct BlobTarget {
   DataKey key = nullptr;
   Pool pool = {};
   Requester requester = {};
+  bool in_bucket = false;  // of the pool only the class counts: control/bucket/bucket_blobs.h
 };
 
 class BlobClient {
@@ -89,6 +90,9 @@ class BlobClient {
   // Where a client with a cache has the byte at `offset` of a blob.
   enum class Presence { kAbsent, kComing, kCached };
   virtual Presence PresenceOf(const BlobId&, uint32_t /*offset*/) { return Presence::kAbsent; }
+
+  // False: reads of blobs in the bucket, or writes to it, would fail at once.
+  virtual bool ReachesBucket(bool /*writes*/) { return false; }
 
   // Forgets all fragments. OK only if every node that is not gone has forgotten.
   virtual void Delete(std::vector<BlobId> ids, absl::AnyInvocable<void(absl::Status)> done) = 0;

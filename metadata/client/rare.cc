@@ -17,6 +17,7 @@ bool IsRareOperation(const pb::Operation& operation) {
     case pb::Operation::kSetNodeStatus:
     case pb::Operation::kDrainDataNode:
     case pb::Operation::kSetRebuildTime:
+    case pb::Operation::kSetBucket:
     case pb::Operation::kDefinePlacementGroup:
     case pb::Operation::kBeginMoves:
     case pb::Operation::kAdvanceMoves:

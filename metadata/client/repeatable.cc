@@ -58,6 +58,7 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kRaiseRules:
     case pb::Operation::kChangeRecords:     // the second time it finds its changes in place
     case pb::Operation::kPutMetadataGroup:  // FS_NOT_SAME
+    case pb::Operation::kSetBucket:         // FS_NOT_SAME
     case pb::Operation::kPutAuditEvent:     // its id finds the repeat
     case pb::Operation::kRemoveFileSystem:
     case pb::Operation::kPurgeFileSystem:

@@ -19,6 +19,7 @@ bool IsMutatingKind(pb::Operation::KindCase kind) {
     case pb::Operation::kGetXattr:
     case pb::Operation::kListCollectable:
     case pb::Operation::kListDueFiles:
+    case pb::Operation::kListEarlyMoves:
     case pb::Operation::kListHolders:
     case pb::Operation::kListHoldings:
     case pb::Operation::kListMerges:

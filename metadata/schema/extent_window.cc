@@ -86,8 +86,8 @@ bool ExtentWindow::SharesBlob(const Extent& extent) const {
 
 bool ExtentWindow::UsesLittleOfBlob(const Extent& extent) const {
   const pb::BlobExtent& blob = extent.record.blob();
-  return extent.record.has_blob() &&
-         IsWasteful(uses_.at(FromProto(blob.id())).bytes, blob.blob_length());
+  const BlobId id = FromProto(blob.id());
+  return extent.record.has_blob() && IsWasteful(uses_.at(id).bytes, id, blob.blob_length());
 }
 
 }  // namespace openefs::metadata

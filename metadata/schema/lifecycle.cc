@@ -1,6 +1,7 @@
 #include "metadata/schema/lifecycle.h"
 
 #include <algorithm>
+#include "common/cold_bucket.h"
 #include "common/metering/storage.h"
 #include "common/shards.h"
 #include "metadata/rules.h"
@@ -52,10 +53,25 @@ void SetClass(const FileData& data, StorageClass storage_class) {
   if (record.moving()) data.txn.PutRecord(keys::Merge(data.fs, data.inode), pb::MergeRecord());
 }
 
+bool MovedEarlyWithin(const pb::InodeRecord& record, uint64_t minutes, uint64_t now_ms) {
+  return record.moved_early_minute() != 0 &&
+         now_ms / kMsPerMinute < record.moved_early_minute() + minutes;
+}
+
+// A file that is larger than Standard must move while it is written. The limit ends the move of one
+// that never stops growing.
+bool OutlastsUse(const pb::InodeRecord& record, uint64_t now_ms) {
+  constexpr uint64_t kMinutes = 10;
+  return record.moving() && MovedEarlyWithin(record, kMinutes, now_ms);
+}
+
 // Of a file in a colder class. It has no data there if its move has not begun, or if all of it was
-// overwritten.
-bool UseBringsBack(const Transaction& txn, FileSystemId fs, const pb::InodeRecord& record) {
-  return !HasColdData(record) || LifecycleOf(txn, fs).policy().back_after_access();
+// overwritten. One that had to make room would only have to do so again.
+bool UseBringsBack(const Transaction& txn, FileSystemId fs, const pb::InodeRecord& record,
+                   uint64_t now_ms) {
+  if (OutlastsUse(record, now_ms)) return false;
+  return !HasColdData(record) || (LifecycleOf(txn, fs).policy().back_after_access() &&
+                                  !MovedEarlyWithin(record, kMinutesPerDay, now_ms));
 }
 
 }  // namespace
@@ -81,6 +97,16 @@ bool IsSettled(const pb::InodeRecord& record) {
 
 bool IsOnItsWayBack(const pb::InodeRecord& record) {
   return record.moving() && ClassOf(record) == StorageClass::kStandard;
+}
+
+uint64_t StandardBytesOf(const pb::InodeRecord& record) {
+  return record.data_bytes() -
+         std::min(record.data_bytes(), record.ia_bytes() + record.archive_bytes());
+}
+
+bool MayMoveEarly(const pb::InodeRecord& record) {
+  return record.indexed() && StandardBytesOf(record) >= kLeastObjectBytes &&
+         (IsOnItsWayBack(record) || (!record.moving() && !record.awaits_relocation()));
 }
 
 pb::LifecycleRecord LifecycleOf(const Transaction& txn, FileSystemId fs) {
@@ -136,7 +162,7 @@ pb::Backlog BacklogOf(const Transaction& txn, FileSystemId fs, uint64_t now_ms) 
 
 bool ReadIsNews(const Transaction& txn, FileSystemId fs, const pb::InodeRecord& record,
                 uint64_t now_ms) {
-  if (ClassOf(record) != StorageClass::kStandard) return UseBringsBack(txn, fs, record);
+  if (ClassOf(record) != StorageClass::kStandard) return UseBringsBack(txn, fs, record, now_ms);
   return record.data_bytes() > 0 && now_ms / kMsPerMinute >= record.idle_since_minute();
 }
 
@@ -151,8 +177,9 @@ bool NoteDataRead(const FileData& data) {
 void NoteDataChanged(const FileData& data) {
   StampUse(data, kMinutesPerHour);
   if (ClassOf(data.record) == StorageClass::kStandard) return;
-  if (UseBringsBack(data.txn, data.fs, data.record)) return SetClass(data, StorageClass::kStandard);
-  data.record.set_moving(false);
+  if (UseBringsBack(data.txn, data.fs, data.record, data.now_ms))
+    return SetClass(data, StorageClass::kStandard);
+  data.record.set_moving(OutlastsUse(data.record, data.now_ms));
   data.record.clear_awaits_relocation();
 }
 
@@ -174,6 +201,14 @@ bool MoveIfDue(const FileData& data, const pb::LifecyclePolicy& policy) {
   const std::optional<StorageClass> due = DueClass(data.record, policy, data.now_ms);
   if (due.has_value()) SetClass(data, *due);
   return due.has_value();
+}
+
+bool MoveEarly(const FileData& data) {
+  if (!MayMoveEarly(data.record)) return false;
+  data.record.set_moved_early_minute(data.now_ms / kMsPerMinute);
+  const bool is_archived = data.record.archive_bytes() > 0;
+  SetClass(data, is_archived ? StorageClass::kArchive : StorageClass::kInfrequentAccess);
+  return true;
 }
 
 }  // namespace openefs::metadata

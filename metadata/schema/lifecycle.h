@@ -35,6 +35,10 @@ bool IsSettled(const pb::InodeRecord& record);
 // Whether the file moves to Standard. Unlike a move to a colder class, a write does not end that.
 bool IsOnItsWayBack(const pb::InodeRecord& record);
 
+uint64_t StandardBytesOf(const pb::InodeRecord& record);
+// Whether the file has enough data in Standard for an object, and is not leaving it already.
+bool MayMoveEarly(const pb::InodeRecord& record);
+
 // Empty where there never was a policy.
 pb::LifecycleRecord LifecycleOf(const Transaction& txn, FileSystemId fs);
 pb::LifecyclePolicy WithoutClosed(pb::LifecyclePolicy policy, const pb::ClosedClasses& closed);
@@ -67,5 +71,7 @@ void NoteDataChanged(const FileData& data);
 void NoteDataPurged(const FileData& data);
 // False: the file is not due, and nothing was changed.
 bool MoveIfDue(const FileData& data, const pb::LifecyclePolicy& policy);
+// Because Standard is short of space. False: it may not, and nothing was changed.
+bool MoveEarly(const FileData& data);
 
 }  // namespace openefs::metadata

@@ -55,6 +55,7 @@ std::string WithoutBookkeeping(pb::InodeRecord inode) {
   inode.clear_storage_class();
   inode.clear_moving();
   inode.clear_returning();
+  inode.clear_moved_early_minute();
   inode.clear_awaits_relocation();
   inode.clear_ia_bytes();
   inode.clear_archive_bytes();

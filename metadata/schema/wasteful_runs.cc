@@ -19,8 +19,8 @@ class LiveBytes {
   }
 
   bool PinsGarbage(const pb::ReadPlanResult::Piece& piece) const {
-    return piece.has_blob() &&
-           IsWasteful(bytes_.at(FromProto(piece.blob().id())), piece.blob().blob_length());
+    const BlobId id = FromProto(piece.blob().id());
+    return piece.has_blob() && IsWasteful(bytes_.at(id), id, piece.blob().blob_length());
   }
 
  private:

@@ -18,8 +18,12 @@ namespace openefs::metadata {
 // bytes, and at most four bytes are copied for each byte that is freed.
 inline constexpr uint64_t kLeastLivePercent = 80;
 
-inline bool IsWasteful(uint64_t live_bytes, uint32_t blob_length) {
-  return 100 * live_bytes < kLeastLivePercent * blob_length;
+// Downloading a byte costs as much as storing it in a bucket for some months.
+inline constexpr uint64_t kLeastLivePercentOfObject = 25;
+
+inline bool IsWasteful(uint64_t live_bytes, BlobId id, uint32_t blob_length) {
+  const uint64_t percent = id.in_bucket() ? kLeastLivePercentOfObject : kLeastLivePercent;
+  return 100 * live_bytes < percent * blob_length;
 }
 
 // The first such range among the pieces of `plan`, which begins at `offset` of the file. Reads up

@@ -8,6 +8,7 @@
 #include "metadata/client/record_store.h"
 #include "metadata/secrets/access_key_record.h"
 #include "metadata/secrets/access_secret.h"
+#include "metadata/secrets/bucket_record.h"
 #include "metadata/secrets/cluster_authority.h"
 #include "metadata/secrets/own_kms.h"
 #include "proto/efs_keys.h"
@@ -79,6 +80,14 @@ absl::StatusOr<pb::VaultReply> CertifyServer(RecordStore& records, const Sealing
   return reply;
 }
 
+absl::StatusOr<pb::VaultReply> OpenBucket(RecordStore& records, const SealingKey* root_key) {
+  absl::StatusOr<pb::BucketAccess> access = ReadBucketAccess(records, root_key, BucketRight::kRead);
+  if (!access.ok()) return access.status();
+  pb::VaultReply reply;
+  *reply.mutable_bucket() = *std::move(access);
+  return reply;
+}
+
 class DirectVault final : public Vault {
  public:
   DirectVault(MetadataClient* client, RootKeyPtr root_key)
@@ -95,6 +104,8 @@ class DirectVault final : public Vault {
         return CheckSignature(records, root_key_.get(), request.check_signature());
       case pb::VaultRequest::kCertifyServer:
         return CertifyServer(records, root_key_.get(), request.certify_server());
+      case pb::VaultRequest::kOpenBucket:
+        return OpenBucket(records, root_key_.get());
       case pb::VaultRequest::WHAT_NOT_SET:
         break;
     }

@@ -8,6 +8,8 @@
 #include "common/random.h"
 #include "metadata/contract/shard_choice.h"
 #include "metadata/secrets/access_key_record.h"
+#include "proto/bucket.pb.h"
+#include "proto/bucket_keys.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 #include "proto/enrolment.pb.h"
@@ -76,6 +78,12 @@ bool SaysAvailable(const pb::ChangeRecords& records) {
          change.key() == efs_keys::MountTarget(target.account(), target.id());
 }
 
+bool ReportsBucketUse(const pb::ChangeRecords& records) {
+  return records.changes_size() == 1 && records.changes(0).key() == bucket_keys::kUse &&
+         !records.changes(0).remove() &&
+         pb::BucketUse().ParseFromString(records.changes(0).value());
+}
+
 bool IsFrontEndsWork(const pb::Operation& operation) {
   if (IsPartOfRestart(operation)) return true;
   switch (operation.kind_case()) {
@@ -97,7 +105,8 @@ bool IsFrontEndsWork(const pb::Operation& operation) {
     case pb::Operation::kAdmitGuest:
       return true;
     case pb::Operation::kChangeRecords:
-      return SaysAvailable(operation.change_records());
+      return SaysAvailable(operation.change_records()) ||
+             ReportsBucketUse(operation.change_records());
     case pb::Operation::kExpireClient:  // only the leader knows that a lease has run out
       return false;
     default:
@@ -122,7 +131,7 @@ bool FrontEndMayRead(const std::string& key) {
       efs_keys::Addresses(),         efs_keys::AllMountTargets(), efs_keys::AllFileSystems(),
       efs_keys::AllSecurityGroups(), efs_keys::AllAccessPoints(), efs_keys::KmsKeys(),
       efs_keys::Network(),           efs_keys::Settings(),        efs_keys::AwaitedHosts(),
-      efs_keys::HaltedRestart(),     efs_keys::Maintenance()};
+      efs_keys::HaltedRestart(),     efs_keys::Maintenance(),     std::string(bucket_keys::kUse)};
   return std::ranges::any_of(*kPrefixes,
                              [&](const std::string& each) { return key.starts_with(each); });
 }

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/snapshots.h"
 #include "metadata/state/cluster_table.h"
@@ -56,6 +57,7 @@ void AdvanceClusterVersions(Transaction& txn, uint64_t gap) {
   head.set_epoch(head.epoch() + gap);
   head.set_migration_steps(head.migration_steps() + gap);
   head.set_membership_floor(head.membership_floor() + gap);
+  if (head.has_bucket()) head.mutable_bucket()->set_membership(head.bucket().membership() + gap);
   txn.PutRecord(keys::ClusterMap(), head);
   for (pb::PlacementGroup& group : AllPlacementGroups(txn)) {
     group.set_membership(group.membership() + gap);
@@ -67,6 +69,15 @@ void AdvanceClusterVersions(Transaction& txn, uint64_t gap) {
   for (const std::string& key : KeysWithTag(txn, keys::kClusterWide, KeyTag::kRecordChange)) {
     txn.Delete(key);
   }
+}
+
+// Objects in the bucket that lost entries refer to now look like garbage. This stops their
+// deletion.
+void NoteRecovery(Transaction& txn, uint64_t applied_index) {
+  pb::RulesRecord rules;
+  if (!txn.GetRecord(keys::Rules(), &rules) || rules.version() < kRulesBucket) return;
+  rules.set_recovered_index(applied_index);
+  txn.PutRecord(keys::Rules(), rules);
 }
 
 }  // namespace
@@ -87,7 +98,9 @@ uint64_t SkipLostIds(Transaction& txn, uint64_t lost_seconds) {
   if (txn.Contains(keys::ClientCounter())) AdvanceCounter(txn, keys::ClientCounter(), clients);
   if (txn.Contains(keys::StateCounter())) AdvanceCounter(txn, keys::StateCounter(), operations);
   AdvanceClusterVersions(txn, cluster_changes);
-  return AdvanceCounter(txn, keys::AppliedIndex(), operations);
+  const uint64_t applied_index = AdvanceCounter(txn, keys::AppliedIndex(), operations);
+  NoteRecovery(txn, applied_index);
+  return applied_index;
 }
 
 }  // namespace openefs::metadata

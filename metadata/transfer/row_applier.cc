@@ -54,6 +54,7 @@ void KeepFileHistory(const pb::InodeRecord& from, pb::InodeRecord* to) {
   to->set_idle_since_minute(from.idle_since_minute());
   to->set_moving(from.moving());
   to->set_returning(from.returning());
+  to->set_moved_early_minute(from.moved_early_minute());
 }
 
 // A file that gets cold data back belongs to that class again.

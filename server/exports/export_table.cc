@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/address_pool.h"
+#include "common/cold_bucket.h"
 #include "common/policy/arn.h"
 #include "common/policy/context.h"
 #include "common/volume_tags.h"
@@ -398,6 +399,7 @@ void ExportTable::SetDataKey(const pb::EfsFileSystem& file_system, Export* expor
 
 void ExportTable::SetTraffic(const pb::EfsFileSystem& file_system, Export* exported) const {
   exported->zone = file_system.zone();
+  exported->has_lifecycle = NamesColdClass(file_system.lifecycle());
   traffic::FlowSettings& flow = exported->flow;
   flow.file_system = file_system.id();
   flow.account = file_system.account();

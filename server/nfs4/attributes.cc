@@ -69,8 +69,9 @@ uint32_t WireType(pb::FileType type) {
 // File systems share the free space, so each one's size is what it uses plus that, as on ZFS.
 Capacity SpaceOf(const AttributeSource& source) {
   const uint64_t used = std::min(source.attributes.fs_bytes_used(), kTotalSpaceBytes);
-  const auto fits =
-      source.free_space == nullptr ? std::nullopt : source.free_space->BytesIn(source.zone);
+  const auto fits = source.free_space == nullptr
+                        ? std::nullopt
+                        : source.free_space->BytesIn(source.zone, source.has_lifecycle);
   const uint64_t left = std::min(kTotalSpaceBytes - used, fits.value_or(UINT64_MAX));
   Capacity capacity = QuotaCapacity(source.attributes, &pb::QuotaAmount::bytes)
                           .value_or(Capacity{used + left, left, left});

@@ -63,7 +63,8 @@ struct AttributeSource {
   uint32_t lease_seconds = 0;
   uint32_t minor_version = 1;  // attributes of later ones are left out
   const FreeSpace* free_space = nullptr;
-  std::string_view zone = {};  // of the export
+  std::string_view zone = {};  // these two are the export's
+  bool has_lifecycle = false;
 };
 
 // Writes a fattr4 of those of `wanted` that can be read; others are left out, as GETATTR and

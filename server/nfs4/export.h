@@ -52,6 +52,7 @@ struct Export {
   std::string reason;                       // of what it allows: one line for the log
   DataKey data_key = nullptr;               // of its blobs
   std::string zone;                         // of its blobs; empty: all
+  bool has_lifecycle = false;               // a policy moves its files to colder classes
   traffic::FlowSettings flow;
   std::optional<pb::FileAuditRequest> audit;  // unset: changes are not audited
   // NFS4ERR_DELAY: its data waits for its key; NFS4ERR_IO: that is gone. No file is reached then.

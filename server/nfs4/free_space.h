@@ -3,10 +3,13 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
+#include "common/cold_bucket.h"
 #include "common/mutex.h"
 #include "proto/metadata.pb.h"
 
@@ -23,15 +26,23 @@ class FreeSpace {
       bytes_[space.zone()] = space.available_bytes();
   }
 
-  // `zone`: of a One Zone file system, or empty. Nothing: `df` shows EFS's figure.
-  std::optional<uint64_t> BytesIn(std::string_view zone) const {
+  void SetClusterMap(std::shared_ptr<const pb::ClusterMap> map) {
     MutexLock lock(mu_);
+    map_ = std::move(map);
+  }
+
+  // `zone`: of a One Zone file system, or empty. Nothing: `df` shows EFS's figure, as it does
+  // where a lifecycle policy and a bucket make room.
+  std::optional<uint64_t> BytesIn(std::string_view zone, bool has_lifecycle = false) const {
+    MutexLock lock(mu_);
+    if (has_lifecycle && map_ != nullptr && BucketMakesRoom(*map_, zone)) return std::nullopt;
     const auto found = bytes_.find(zone);
     return found == bytes_.end() ? std::nullopt : std::optional(found->second);
   }
 
  private:
   mutable Mutex mu_;
+  std::shared_ptr<const pb::ClusterMap> map_ ABSL_GUARDED_BY(mu_);
   std::map<std::string, uint64_t, std::less<>> bytes_ ABSL_GUARDED_BY(mu_);
 };
 

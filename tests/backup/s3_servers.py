@@ -1,4 +1,6 @@
-"""Real S3 servers on loopback, over TLS. Each lives as long as its test case, and has the key "test"."""
+"""Real S3 servers on loopback, by default over TLS. Each lives as long as its test case, and has the key "test", and
+"reader", which cannot write.
+"""
 
 import json
 import os
@@ -28,11 +30,12 @@ mon data = {directory}/mon
 mon data avail crit = 0
 osd data = {directory}/osd
 osd objectstore = memstore
+memstore device bytes = 12884901888
 osd crush chooseleaf type = 0
 osd pool default size = 1
 osd pool default pg num = 1
 rgw data = {directory}
-rgw frontends = beast ssl_endpoint=127.0.0.1:{port} ssl_certificate={directory}/certificate ssl_private_key={directory}/tls-key
+rgw frontends = beast {listener}
 rgw dns name = s3.localhost
 rgw thread pool size = 8
 # Makes every listing paged.
@@ -41,9 +44,10 @@ rgw max listing results = 2
 
 
 class Server:
-    def __init__(self, case, address="127.0.0.1"):
+    def __init__(self, case, address="127.0.0.1", tls=True):
+        self.tls = tls
         self.case, self.directory, self.address, self.port = case, case.scratch, address, dev.free_port()
-        self.endpoint, self.certificate = f"https://{address}:{self.port}", str(self.directory / "certificate")
+        self.endpoint, self.certificate = f"{'https' if tls else 'http'}://{address}:{self.port}", str(self.directory / "certificate")
         self.tool("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=s3 -keyout tls-key -out certificate "
                   f"-addext subjectAltName=IP:{address},DNS:backups.s3.localhost")
         self.prepare()
@@ -74,7 +78,10 @@ class Radosgw(Server):
     def prepare(self):
         fsid, mon_port = uuid.uuid4(), dev.free_port()
         (self.directory / "osd").mkdir()
-        (self.directory / "ceph.conf").write_text(CEPH_CONFIG.format(fsid=fsid, mon_port=mon_port, port=self.port, directory=self.directory))
+        listener = f"endpoint={self.address}:{self.port}"
+        if self.tls:
+            listener = f"ssl_{listener} ssl_certificate={self.directory}/certificate ssl_private_key={self.directory}/tls-key"
+        (self.directory / "ceph.conf").write_text(CEPH_CONFIG.format(fsid=fsid, mon_port=mon_port, listener=listener, directory=self.directory))
         os.environ["CEPH_CONF"] = str(self.directory / "ceph.conf")
         self.tool(f"monmaptool --create --fsid {fsid} --addv a v2:127.0.0.1:{mon_port} monmap")
         self.tool("ceph-mon --mkfs --id a --monmap monmap")
@@ -83,6 +90,7 @@ class Radosgw(Server):
         self.tool(f"ceph-osd --id 0 --mkfs --osd-uuid {fsid}")
         self.daemon("ceph-osd", "--id", "0", "--foreground")
         self.tool("radosgw-admin user create --uid test --display-name test --access-key test --secret secret")
+        self.tool("radosgw-admin subuser create --uid test --subuser reader --access read --key-type s3 --access-key reader --secret secret")
         self.gateway_command = ["radosgw", "--foreground"]
 
 
@@ -94,7 +102,8 @@ class SeaweedFs(Server):
         got.check_returncode()
         weed = [got.stdout.strip() + "/bin/weed", "-logtostderr"]
         identity = {"name": "test", "credentials": [{"accessKey": "test", "secretKey": "secret"}], "actions": ["Admin"]}
-        (self.directory / "identities").write_text(json.dumps({"identities": [identity]}))
+        reader = {"name": "reader", "credentials": [{"accessKey": "reader", "secretKey": "secret"}], "actions": ["Read", "List"]}
+        (self.directory / "identities").write_text(json.dumps({"identities": [identity, reader]}))
         ports = {f"{role}.{kind}": dev.free_port() for role in ("master", "volume", "filer") for kind in ("port", "port.grpc")}
         self.daemon(*weed, "server", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-master.peers=none", "-dir=.",
                     "-filer", "-filer.localSocket=filer.sock", "-volume.max=100", "-volume.minFreeSpace=0",
@@ -102,4 +111,4 @@ class SeaweedFs(Server):
         self.gateway_command = [
             *weed, "s3", f"-ip.bind={self.address}", f"-port={self.port}", f"-port.grpc={dev.free_port()}", "-port.iceberg=0",
             f"-filer=127.0.0.1:{ports['filer.port']}.{ports['filer.port.grpc']}", "-localSocket=s3.sock", "-config=identities",
-            "-cert.file=certificate", "-key.file=tls-key", "-domainName=s3.localhost"]
+            *(("-cert.file=certificate", "-key.file=tls-key") if self.tls else ()), "-domainName=s3.localhost"]

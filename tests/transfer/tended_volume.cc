@@ -5,6 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/shards.h"
+#include "control/bucket/bucket_records.h"
+#include "control/bucket/jobs.h"
 #include "control/groups/snapshot_coordinator.h"
 #include "control/lifecycle/jobs.h"
 #include "control/records/cluster_settings.h"
@@ -29,8 +31,11 @@ class BlobsOfJobs final : public datastore::BlobClient {
              absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override {
     if (fs_.on_copy) fs_.on_copy();
     target.key = fs_.volume.context.home.key;
+    const bool uploads = target.in_bucket;
     fs_.world.blobs.Write(std::move(bytes), std::move(target), std::move(done));
+    if (uploads && fs_.on_upload) std::exchange(fs_.on_upload, nullptr)();
   }
+  bool ReachesBucket(bool writes) override { return fs_.world.blobs.ReachesBucket(writes); }
   void Read(datastore::BlobRange range,
             absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override {
     range.key = fs_.volume.context.home.key;
@@ -144,12 +149,12 @@ void TendedVolume::AdvanceMs(int64_t ms) {
 bool TendedVolume::RunToEnd(control::Job& job) {
   BlobsOfJobs blobs(this);
   const control::ConnectDataNode connect;
-  const ManualClock clock;
   metrics::Counter items;
-  control::JobContext context{world, blobs, connect, clock, world.signal, cluster, items};
+  control::JobContext context{world, blobs, connect, clock_, world.signal, cluster, items};
   context.partition = partition;
   for (int round = 0; round < 2'000; ++round) {
     const absl::StatusOr<control::RoundEnd> end = job.RunRound(context);
+    FollowBucket();
     if (world.calls_left < 0) return false;
     if (end.value() == control::RoundEnd::kIdle) return true;
     // A job looks again and again whether the keys of others have become its own.
@@ -215,6 +220,67 @@ bool TendedVolume::RotateKey() {
   return RunToEnd(*control::MakeRewriteOldDataJob(HomeWithAllKeys));
 }
 
+// ---- the bucket
+
+// Only the bucket's entry of the map is the system group's.
+void TendedVolume::FollowBucket() {
+  if (world.blobs.in_bucket == nullptr) return;
+  const pb::OperationResult got = world.system().Run({ParseOperation("get_cluster_state {}")});
+  pb::ClusterMap& map = *cluster->mutable_map();
+  map.set_epoch(UINT64_MAX);
+  map.clear_bucket();
+  if (got.cluster_state().map().has_bucket())
+    *map.mutable_bucket() = got.cluster_state().map().bucket();
+  world.blobs.in_bucket->client->SetClusterMap(std::make_shared<const pb::ClusterMap>(map));
+  if (map.has_bucket()) world.blobs.in_bucket->AwaitReach(true);
+}
+
+void TendedVolume::UseBucket() {
+  const control::ConnectDataNode connect;
+  metrics::Counter items;
+  RequireOk(bucket.SetFor({world, world.blobs, connect, clock_, world.signal, cluster, items}));
+  if (world.blobs.in_bucket == nullptr) {
+    world.blobs.in_bucket = std::make_unique<control::bucket_test::TestBucketBlobs>(
+        bucket, control::bucket_test::AccessOf(world), control::GetClusterState(world)->map());
+  }
+  FollowBucket();
+}
+
+void TendedVolume::BeginDrain() {
+  RequireOk(
+      control::ChangeBucket(world, world.signal, cluster->map().bucket(), pb::SetBucket::DRAIN));
+  FollowBucket();
+}
+
+bool TendedVolume::MoveColdData() {
+  return RunToEnd(*control::MakeMoveColdDataJob(HomeWithAllKeys));
+}
+
+void TendedVolume::MoveEarly(const std::string& path) {
+  const pb::FileRef file = volume.Handle(path);
+  const std::string ids = absl::StrCat("fs_id: ", file.fs_id(), " inodes: ", file.inode());
+  REQUIRE(
+      world.names.Run({ParseOperation("apply_lifecycle { early: true " + ids + " }")}).error() ==
+      pb::FS_OK);
+}
+
+void TendedVolume::Sweep(int hours) {
+  constexpr int64_t kMsPerHour = 3'600'000;
+  // The collector would also ask data nodes, which this volume lacks.
+  AdvanceMs(kMsPerHour);
+  const pb::OperationResult listed = world.names.Run({ParseOperation("list_collectable {}")});
+  pb::Operation finish = ParseOperation("finish_collect {}");
+  for (const auto& blob : listed.collectable().blobs())
+    finish.mutable_finish_collect()->add_keys(blob.key());
+  REQUIRE(world.names.Run({finish}).error() == pb::FS_OK);
+  const auto job = control::MakeSweepBucketJob(nullptr, bucket.Connector());
+  for (int hour = 0; hour < hours; ++hour) {
+    AdvanceMs(kMsPerHour);
+    clock_.AdvanceMs(kMsPerHour);
+    REQUIRE(RunToEnd(*job));
+  }
+}
+
 // ---- checks
 
 TendedVolume::Stored TendedVolume::Measure() {
@@ -235,6 +301,8 @@ TendedVolume::Stored TendedVolume::Measure() {
     stored.bytes += blob.blob_length();
     stored.in_class[id.storage_class()] += blob.blob_length();
     stored.keys.insert(id.data_key());
+    stored.objects += id.in_bucket() ? 1 : 0;
+    stored.bucket_bytes += id.in_bucket() ? blob.blob_length() : 0;
   }
   stored.bytes += stored.inline_bytes;
   return stored;

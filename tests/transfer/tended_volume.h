@@ -51,6 +51,18 @@ class TendedVolume {
   // False: the job has not finished.
   bool RotateKey();
 
+  // ---- the bucket
+
+  // As `openefs cluster bucket set` and `drain`.
+  void UseBucket();
+  void BeginDrain();
+  // False: the job has not finished.
+  bool MoveColdData();
+  // As when Standard is short of space. The file must have been there for a PassDays.
+  void MoveEarly(const std::string& path);
+  // Collection, and the deletion of objects.
+  void Sweep(int hours);
+
   // ---- checks
 
   struct Stored {
@@ -59,6 +71,8 @@ class TendedVolume {
     uint64_t extent_bytes = 0;                  // of all extents and their versions
     std::map<StorageClass, uint64_t> in_class;  // of the blobs
     std::set<int> keys;
+    uint64_t objects = 0;
+    uint64_t bucket_bytes = 0;
   };
   Stored Measure();
   // Requires that all files and snapshots read as the model says, and that fsck is clean. Returns
@@ -69,11 +83,14 @@ class TendedVolume {
   using Files = std::map<std::string, std::vector<uint64_t>>;  // the serials of pages; 0: a hole
   Files files;
   std::vector<std::pair<pb::EfsSnapshot, Files>> snapshots;
+  control::bucket_test::TestBucket bucket;
   World world;
   Volume volume;
   const std::shared_ptr<pb::ClusterState> cluster;
   // Runs between a job's list and its commit.
   std::function<void()> on_copy;
+  // Runs once, between an upload and its commit.
+  std::function<void()> on_upload;
   // Of the jobs.
   control::JobPartition partition;
   bool has_key = true;
@@ -83,7 +100,9 @@ class TendedVolume {
   std::vector<uint64_t>& Extend(const std::string& path, uint64_t pages);
   void AdvanceMs(int64_t ms);
   bool RunToEnd(control::Job& job);
+  void FollowBucket();
 
+  ManualClock clock_;  // of the jobs that rest
   uint64_t last_serial_ = 0;
   bool packs_ = false;
 };

@@ -195,8 +195,9 @@ std::string Volume::Read(const pb::FileRef& file) {
     for (const auto& piece : result.read_plan().pieces()) {
       bytes += piece.hole() ? std::string(piece.length(), '.') : piece.inline_data();
       if (!piece.has_blob()) continue;
-      bytes.append(world.blobs.Load(FromProto(piece.blob().id()), context.home.key),
-                   piece.blob().blob_offset(), piece.length());
+      const auto& blob = piece.blob();
+      bytes += world.blobs.Load({FromProto(blob.id()), blob.blob_length(), blob.blob_offset(),
+                                 piece.length(), context.home.key});
     }
   }
   return bytes;

@@ -69,7 +69,7 @@ class Volume {
   World& world;
   const FileSystemId fs;
   const std::string id;
-  const control::TransferContext context;
+  control::TransferContext context;
   control::SnapshotCatalog catalog;
   pb::Credentials credentials;  // of the client
 

@@ -8,20 +8,41 @@
 #include "metadata/fsck/check.h"
 
 namespace openefs::transfer_test {
+namespace {
+
+DataKey KeysUpTo(uint8_t newest) {
+  auto keys = std::make_shared<std::vector<std::string>>();
+  for (int version = 0; version <= newest; ++version)
+    keys->emplace_back(StreamCipher::kKeyBytes, static_cast<char>(version));
+  return keys;
+}
+
+}  // namespace
 
 BlobId MemoryBlobs::Store(std::string bytes, DataKey key, StorageClass in) {
   stored_.emplace_back(std::move(bytes), std::move(key));
   return BlobId::Make(MakePlacementGroupId(in, false, 1), now_ms, count() - 1, data_key);
 }
 
-const std::string& MemoryBlobs::Load(BlobId id, const DataKey& key) const {
-  const auto& [bytes, written_with] = stored_.at(static_cast<uint32_t>(id.low));
-  REQUIRE(written_with == key);
-  return bytes;
+std::string MemoryBlobs::Load(datastore::BlobRange range) const {
+  if (range.id.in_bucket()) {
+    range.key = KeysUpTo(data_key);
+    absl::StatusOr<std::string> bytes = in_bucket->Read(range);
+    REQUIRE(bytes.status() == absl::OkStatus());
+    return *std::move(bytes);
+  }
+  const auto& [bytes, written_with] = stored_.at(static_cast<uint32_t>(range.id.low));
+  REQUIRE(written_with == range.key);
+  return bytes.substr(range.offset, range.length);
 }
 
 void MemoryBlobs::Write(BufferList bytes, datastore::BlobTarget target,
                         absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) {
+  if (target.in_bucket) {
+    in_bucket->client->SetTime(static_cast<int64_t>(now_ms));
+    target.key = KeysUpTo(data_key);
+    return done(in_bucket->Write(std::move(bytes), std::move(target)));
+  }
   const std::string data(bytes.at(0).view());
   done(datastore::WrittenBlob{Store(data, target.key, target.pool.storage_class),
                               static_cast<uint32_t>(data.size())});
@@ -31,7 +52,7 @@ void MemoryBlobs::Read(datastore::BlobRange range,
                        absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) {
   ++reads;
   if (lost.contains(range.id)) return done(absl::DataLossError("too few fragments are left"));
-  done(BufferList{Buffer::Copy(Load(range.id, range.key).substr(range.offset, range.length))});
+  done(BufferList{Buffer::FromString(Load(std::move(range)))});
 }
 
 World::World(std::unique_ptr<metadata::KvEngine> engine, uint32_t rules)

@@ -10,11 +10,13 @@
 #include "common/clock.h"
 #include "control/scheduler/job.h"
 #include "metadata/client/shards/shard_client.h"
+#include "tests/control/bucket/test_bucket.h"
 #include "tests/control/groups.h"
 
 namespace openefs::transfer_test {
 
-// Refuses to read a blob with another key than it was written with.
+// Refuses to read a blob with another key than it was written with. Those of a bucket go through
+// the production client, with real keys.
 class MemoryBlobs final : public datastore::BlobClient {
  public:
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
@@ -28,12 +30,15 @@ class MemoryBlobs final : public datastore::BlobClient {
     FAIL();
   }
 
+  bool ReachesBucket(bool) override { return in_bucket != nullptr; }
+
   BlobId Store(std::string bytes, DataKey key, StorageClass in = StorageClass::kStandard);
-  const std::string& Load(BlobId id, const DataKey& key) const;
+  std::string Load(datastore::BlobRange range) const;
   size_t count() const { return stored_.size(); }
 
   size_t reads = 0;
   std::set<BlobId> lost;  // their reads fail
+  std::unique_ptr<control::bucket_test::TestBucketBlobs> in_bucket;
 
   // Of new blobs.
   uint64_t now_ms = ManualClock().WallMs();
@@ -53,6 +58,7 @@ class World final : public metadata::MetadataClient {
 
   absl::StatusOr<control::RoundEnd> RunRound(control::Job& job,
                                              metadata::ClusterStatePtr cluster = nullptr);
+  control::TestGroup& system() { return groups_.system; }
   // Frees orphans, and so many dead extents. True: there are more.
   bool Purge(uint32_t max_extents = 1'000);
   void RequireClean();

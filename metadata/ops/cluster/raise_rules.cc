@@ -13,6 +13,7 @@ pb::FsError RaiseRulesOp::Apply(OperationContext& context, const Request& reques
   if (request.version() <= std::max(environment.rules, environment.raised_rules)) return pb::FS_OK;
   environment.raised_rules = request.version();
   pb::RulesRecord record;
+  (void)context.txn.GetRecord(keys::Rules(), &record);
   record.set_version(request.version());
   context.txn.PutRecord(keys::Rules(), record);
   return pb::FS_OK;

@@ -40,6 +40,8 @@ FileSystemId NamedBy(const pb::Operation& operation) {
       return operation.note_access().fs_id();
     case pb::Operation::kListDueFiles:
       return operation.list_due_files().fs_id();
+    case pb::Operation::kListEarlyMoves:
+      return operation.list_early_moves().fs_id();
     case pb::Operation::kApplyLifecycle:
       return operation.apply_lifecycle().fs_id();
     case pb::Operation::kFindDirectories:

@@ -30,6 +30,7 @@
 #include "metadata/ops/cluster/read_records.h"
 #include "metadata/ops/cluster/register_data_node.h"
 #include "metadata/ops/cluster/remove_file_system.h"
+#include "metadata/ops/cluster/set_bucket.h"
 #include "metadata/ops/cluster/set_node_status.h"
 #include "metadata/ops/cluster/set_rebuild_time.h"
 #include "metadata/ops/io/allocate.h"
@@ -56,6 +57,7 @@
 #include "metadata/ops/maintenance/finish_repair.h"
 #include "metadata/ops/maintenance/list_collectable.h"
 #include "metadata/ops/maintenance/list_due_files.h"
+#include "metadata/ops/maintenance/list_early_moves.h"
 #include "metadata/ops/maintenance/list_merges.h"
 #include "metadata/ops/maintenance/list_old_data.h"
 #include "metadata/ops/maintenance/list_packable.h"
@@ -237,6 +239,7 @@ using AllOperations = OperationList<
     LinkOp,
     ListCollectableOp,
     ListDueFilesOp,
+    ListEarlyMovesOp,
     ListHoldersOp,
     ListHoldingsOp,
     ListMergesOp,
@@ -300,6 +303,7 @@ using AllOperations = OperationList<
     SeekOp,
     SendRowsOp,
     SetAttrOp,
+    SetBucketOp,
     SetClientIdOp,
     SetNodeStatusOp,
     SetRebuildTimeOp,

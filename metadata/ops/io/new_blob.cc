@@ -31,8 +31,10 @@ pb::FsError CheckNewBlob(const OperationContext& context, const pb::NewBlob& blo
   return MayReferTo(context.txn, blob) ? pb::FS_OK : pb::FS_DELAY;
 }
 
-bool MayHaveBeenCollected(const OperationContext& context, uint64_t listed_ms) {
-  return context.environment.WallMs() >= listed_ms + kCollectDelayMs / 2;
+bool MayHaveBeenCollected(const OperationContext& context, const pb::NewBlob& blob,
+                          uint64_t listed_ms) {
+  return !FromProto(blob.id()).in_bucket() &&
+         context.environment.WallMs() >= listed_ms + kCollectDelayMs / 2;
 }
 
 }  // namespace openefs::metadata

@@ -9,7 +9,8 @@ namespace openefs::metadata {
 [[nodiscard]] pb::FsError CheckNewBlob(const OperationContext& context, const pb::NewBlob& blob);
 
 // Whether a job's commit is so late that an earlier copy of it may have been refused, and its blob
-// be deleted and forgotten.
-bool MayHaveBeenCollected(const OperationContext& context, uint64_t listed_ms);
+// be deleted and forgotten. Collection deletes no object, so an upload may take long.
+bool MayHaveBeenCollected(const OperationContext& context, const pb::NewBlob& blob,
+                          uint64_t listed_ms);
 
 }  // namespace openefs::metadata

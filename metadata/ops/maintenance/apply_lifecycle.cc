@@ -46,10 +46,13 @@ pb::FsError ApplyLifecycleOp::Apply(OperationContext& context, const Request& re
   IndexSome(context, fs, &lifecycle);
   context.txn.PutRecord(keys::Lifecycle(fs), lifecycle);
   const pb::LifecyclePolicy policy = WithoutClosed(lifecycle.policy(), request.closed());
+  const bool is_early =
+      request.early() && context.environment.rules >= kRulesBucket && MovesFiles(policy);
   for (const InodeId id : request.inodes()) {
     Inode inode;
     if (!FindInode(context.txn, fs, id, &inode)) continue;
-    if (MoveIfDue(DataOf(context, &inode), policy)) StoreInode(context.txn, &inode);
+    const FileData data = DataOf(context, &inode);
+    if (is_early ? MoveEarly(data) : MoveIfDue(data, policy)) StoreInode(context.txn, &inode);
   }
   return pb::FS_OK;
 }

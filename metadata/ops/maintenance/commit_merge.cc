@@ -94,7 +94,7 @@ bool IsPack(const OperationContext& context, const pb::CommitMerge& request) {
 bool OutlivesWrites(const OperationContext& context, const Inode& inode,
                     const pb::CommitMerge& request) {
   if (context.environment.rules < kRulesUnchangedRuns) return false;
-  if (MayHaveBeenCollected(context, request.listed_ms())) return false;
+  if (MayHaveBeenCollected(context, request.blob(), request.listed_ms())) return false;
   if (IsPack(context, request))  // PackInPlace compares the digest
     return FromProto(request.blob().id()).storage_class() == ClassOfMerges(inode.record);
   const bool stays_warm = ClassOfMerges(inode.record) == StorageClass::kStandard &&

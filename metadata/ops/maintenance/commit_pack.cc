@@ -34,7 +34,7 @@ bool IsWellFormedPack(const pb::CommitPack& request) {
 
 bool MayTakePack(const OperationContext& context, const pb::CommitPack& request) {
   return !LoadSnapshotHead(context.txn, request.fs_id()).transferring() &&
-         !MayHaveBeenCollected(context, request.listed_ms()) &&
+         !MayHaveBeenCollected(context, request.blob(), request.listed_ms()) &&
          CheckNewBlob(context, request.blob()) == pb::FS_OK;
 }
 

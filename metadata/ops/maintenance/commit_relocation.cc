@@ -72,7 +72,7 @@ bool MayTakeCopy(const OperationContext& context, FileSystemId fs,
   if (LoadSnapshotHead(context.txn, fs).transferring()) return false;
   if (ReferencedBlobLength(context.txn, FromProto(request.blob().id())) != 0)
     return MayReferTo(context.txn, request.blob());  // an earlier entry has begun
-  return !MayHaveBeenCollected(context, request.listed_ms()) &&
+  return !MayHaveBeenCollected(context, request.blob(), request.listed_ms()) &&
          CheckNewBlob(context, request.blob()) == pb::FS_OK;
 }
 

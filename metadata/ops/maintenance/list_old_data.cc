@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/match.h"
+#include "common/cold_bucket.h"
 #include "common/limits.h"
 #include "metadata/ops/maintenance/work_share.h"
 #include "metadata/schema/blobs.h"
@@ -43,6 +44,7 @@ class Lister {
         keeps_sharing_(context.environment.rules >= kRulesKeptSharing),
         fs_(request.fs_id()),
         data_key_(request.data_key()),
+        place_(request.place()),
         limit_(request.limit() == 0 ? kMostRuns : std::min(request.limit(), kMostRuns)),
         share_(context.environment, request.share()),
         list_(*list) {
@@ -70,7 +72,7 @@ class Lister {
       const uint64_t begin = std::max(offset, extent_end - extent.length());
       // All tracked rows of a blob are in the same share, so that one node relocates it.
       const pb::BlobExtent& blob = extent.blob();
-      if (extent.has_blob() && IsOld(blob.id()) &&
+      if (extent.has_blob() && IsOld(blob) &&
           Claim(blob.tracked() ? share_.Has(FromProto(blob.id())) : share_.Has(inode, begin))) {
         offset = keeps_sharing_ ? AddWindow(inode, {begin, extent_end, extent})
                                 : AddRun(inode, begin, extent_end);
@@ -89,7 +91,7 @@ class Lister {
          rows->Next()) {
       if (IsFull()) return list_.add_merges()->set_key(std::string(rows->Key()));
       const std::optional<pb::BlobExtent> blob = BlobInRow(rows->Key(), rows->Value());
-      if (blob.has_value() && IsOld(blob->id()) && Claim(share_.Has(FromProto(blob->id()))))
+      if (blob.has_value() && IsOld(*blob) && Claim(share_.Has(FromProto(blob->id()))))
         Relocate(std::string(rows->Key()), *blob);
     }
     list_.add_merges();
@@ -134,7 +136,7 @@ class Lister {
     const ExtentWindow window(txn_, fs_, id, file, first.begin, first.begin + kMaxIoBytes);
     const auto needs_relocation = [&](const Extent& extent) {
       const pb::BlobExtent& blob = extent.record.blob();
-      return (blob.tracked() || window.SharesBlob(extent)) && IsOld(blob.id());
+      return (blob.tracked() || window.SharesBlob(extent)) && IsOld(blob);
     };
     if (std::ranges::none_of(window.extents(), needs_relocation))
       return AddRun(id, first.begin, first.end);
@@ -142,14 +144,21 @@ class Lister {
     for (const Extent& extent :
          ReadExtents(txn_, fs_, id, first.begin, window.end(), kMaxExtents)) {
       end = extent.end;
-      if (extent.record.has_blob() && IsOld(extent.record.blob().id()))
+      if (extent.record.has_blob() && IsOld(extent.record.blob()))
         Relocate(keys::Extent(fs_, id, end), extent.record.blob());
       if (IsFull()) break;
     }
     return end;
   }
 
-  bool IsOld(const pb::BlobId& id) const { return FromProto(id).data_key() < data_key_; }
+  // Of an extent, or of a piece of a plan.
+  bool IsOld(const auto& blob) const {
+    const BlobId id = FromProto(blob.id());
+    if (place_ == pb::ListOldData::ANYWHERE) return id.data_key() < data_key_;
+    if (place_ == pb::ListOldData::BUCKET) return id.in_bucket();
+    return id.storage_class() != StorageClass::kStandard && !id.in_bucket() &&
+           blob.blob_length() >= kLeastObjectBytes;
+  }
 
   // Up to where it was looked. Nothing is added if the extent, which ends at `extent_end`, is dead.
   uint64_t AddRun(InodeId id, uint64_t begin, uint64_t extent_end) {
@@ -159,7 +168,7 @@ class Lister {
     pb::MergesResult::Merge run;
     if (IsInSnapshot(txn_, fs_, id)) {
       const auto is_old = [this](const pb::ExtentRecord& extent) {
-        return extent.has_blob() && IsOld(extent.blob().id());
+        return extent.has_blob() && IsOld(extent.blob());
       };
       std::optional<ScatteredRun> whole =
           FindWholeExtents(txn_, fs_, id, inode.record, is_old, &begin);
@@ -173,8 +182,7 @@ class Lister {
     auto* pieces = run.mutable_plan()->mutable_pieces();
     uint64_t end = begin;
     int old = 0;
-    while (old < pieces->size() && pieces->at(old).has_blob() &&
-           IsOld(pieces->at(old).blob().id()) &&
+    while (old < pieces->size() && pieces->at(old).has_blob() && IsOld(pieces->at(old).blob()) &&
            ClassOf(pieces->at(old)) == ClassOf(pieces->at(0))) {
       end += pieces->at(old++).length();
     }
@@ -196,6 +204,7 @@ class Lister {
   const bool keeps_sharing_;
   const FileSystemId fs_;
   const uint32_t data_key_;
+  const pb::ListOldData::Place place_;
   const uint32_t limit_;
   const WorkShare share_;
   pb::MergesResult& list_;

@@ -35,6 +35,9 @@ pb::FsError ListPlacedBlobsOp::Apply(OperationContext& context, const Request& r
     }
   }
   list->set_end(!it->Valid());
+  pb::RulesRecord rules;
+  if (IsBucketGroup(group) && context.txn.GetRecord(keys::Rules(), &rules))
+    list->set_recovered_index(rules.recovered_index());
   return pb::FS_OK;
 }
 

@@ -28,7 +28,8 @@ uint64_t ListRelocation(const OperationContext& context, absl::string_view queue
   if (IsRelocatable(blob)) {
     *item = PlanRelocation(context.txn, fs, id, context.environment.WallMs());
     const bool moves = item->storage_class() != static_cast<uint32_t>(id.storage_class());
-    if (moves || IsWasteful(BytesOf(item->plan()), blob.blob_length())) return blob.blob_length();
+    if (moves || IsWasteful(BytesOf(item->plan()), id, blob.blob_length()))
+      return blob.blob_length();
   }
   item->Clear();
   item->set_key(std::string(queue_key));

@@ -1,5 +1,6 @@
 #include "metadata/ops/transfer/apply_rows.h"
 
+#include "common/cold_bucket.h"
 #include "common/limits.h"
 #include "common/return_if_error.h"
 #include "metadata/contract/lost_data.h"
@@ -16,18 +17,20 @@ namespace {
 // The sizes that a stream claims are verified only at its end, and must not overflow the usage.
 constexpr int64_t kMaxClaimedBytes = int64_t{1} << 60;
 
-bool IsPartOfPack(const OperationContext& context, const pb::ApplyRows::Row& row) {
+// Of a pack in Standard, or of a wide blob in the bucket.
+bool IsPartOfBlob(const OperationContext& context, const pb::ApplyRows::Row& row) {
   return context.environment.rules >= kRulesPackedTransfers && row.packed_length() != 0;
 }
 
 uint64_t StoredBytesOf(const OperationContext& context, const pb::ApplyRows::Row& row) {
-  return IsPartOfPack(context, row) ? row.packed_length() : row.blob().length();
+  return IsPartOfBlob(context, row) ? row.packed_length() : row.blob().length();
 }
 
-bool LiesInStandardPack(const pb::ApplyRows::Row& row) {
+bool LiesInItsBlob(const pb::ApplyRows::Row& row) {
+  const BlobId id = FromProto(row.blob().id());
   return uint64_t{row.packed_offset()} + row.packed_length() <= row.blob().length() &&
-         row.blob().length() <= kMaxIoBytes &&
-         FromProto(row.blob().id()).storage_class() == StorageClass::kStandard;
+         row.blob().length() <= (id.in_bucket() ? kMostObjectBytes : kMaxIoBytes) &&
+         (id.in_bucket() || id.storage_class() == StorageClass::kStandard);
 }
 
 absl::Status CheckAppliedRows(const OperationContext& context, const pb::ApplyRows& request,
@@ -43,7 +46,7 @@ absl::Status CheckAppliedRows(const OperationContext& context, const pb::ApplyRo
       return InvalidChange(change.key(), "too much inline data");
     if (context.environment.rules < kRulesFencedCopies && IsLostExtent(change))
       return InvalidChange(change.key(), "a malformed extent");
-    if (IsPartOfPack(context, row) && !LiesInStandardPack(row))
+    if (IsPartOfBlob(context, row) && !LiesInItsBlob(row))
       return InvalidChange(change.key(), "an extent outside its pack");
     OPENEFS_RETURN_IF_ERROR(
         CheckChangeRow(context.fs_id, change, change.data().size() + StoredBytesOf(context, row)));
@@ -61,14 +64,15 @@ absl::Status ApplyStreamedRow(OperationContext& context, const pb::ApplyRows::Ro
   auto extent = ParseStored<pb::ExtentRecord>(change.key(), change.value());
   const BlobId blob = FromProto(row.blob().id());
   if (row.has_blob()) {
-    const bool is_packed = IsPartOfPack(context, row);  // earlier rows have made its pack known
-    if ((!is_packed && BlobIsKnown(context.txn, blob)) ||
+    const bool is_part = IsPartOfBlob(context, row);  // earlier rows have made its blob known
+    const bool is_packed = is_part && !blob.in_bucket();
+    if ((!is_part && BlobIsKnown(context.txn, blob)) ||
         CheckNewBlob(context, row.blob()) != pb::FS_OK)
       return absl::AbortedError("the blob is not new");
     pb::BlobExtent& range = *extent.mutable_blob();
     *range.mutable_id() = ToProto(blob);
     range.set_blob_length(row.blob().length());
-    if (is_packed) range.set_blob_offset(row.packed_offset());
+    if (is_part) range.set_blob_offset(row.packed_offset());
     range.set_tracked(is_packed);
     range.set_packed(is_packed);
   } else {

@@ -17,7 +17,8 @@ inline AttributeSource SourceOf(const CompoundContext& context, const pb::Attrib
           services.lease_seconds(),
           context.minor_version,
           &services.free_space(),
-          context.exported->zone};
+          context.exported->zone,
+          context.exported->has_lifecycle};
 }
 
 }  // namespace openefs::nfs4

@@ -40,6 +40,8 @@ class Blobs final : public datastore::BlobClient {
     FAIL();
   }
 
+  bool ReachesBucket(bool) override { return reaches_bucket; }
+
   datastore::WrittenBlob Store(const std::string& bytes, StorageClass in) {
     stored.push_back(bytes);
     return {BlobId::Make(MakePlacementGroupId(in, false, 1), now_ms, stored.size() - 1, data_key),
@@ -48,6 +50,7 @@ class Blobs final : public datastore::BlobClient {
 
   uint64_t now_ms = 1'700'000'000'000;
   uint8_t data_key = 0;  // of new blobs
+  bool reaches_bucket = false;
   std::vector<std::string> stored;
   std::function<void()> on_write;
 };

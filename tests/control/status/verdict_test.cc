@@ -422,6 +422,26 @@ TEST_CASE("status: a pod gets advice for kubectl and Helm") {
   CHECK(JudgeCluster(scene.StopData(1)).next.command == "kubectl -n storage get pods -o wide");
 }
 
+TEST_CASE("status: a pod names each value that is not in effect, and sets its bucket by values") {
+  Scene scene;
+  HelmRelease& release = scene.release.emplace();
+  release.name = "efs";
+  release.own_namespace = "storage";
+  release.backup_problem = "backups: store: no answer\ncoldBucket: cannot list objects: denied\n";
+  const ClusterVerdict verdict = JudgeCluster(scene);
+  CHECK(verdict.health == Health::kDegraded);
+  CHECK(verdict.findings.at(0).text ==
+        "The chart's value `backups` is not in effect: store: no answer.");
+  CHECK(verdict.findings.at(0).topic == "backups/values");
+  CHECK(verdict.findings.at(1).text ==
+        "The chart's value `coldBucket` is not in effect: cannot list objects: denied.");
+
+  release.backup_problem.clear();
+  (*scene.bucket.emplace().use.mutable_problems())["control/1"].set_error("denied");
+  CHECK(JudgeCluster(scene).next.command == "helm -n storage get values efs");
+  CHECK_THAT(JudgeCluster(scene).next.hint, Catch::Contains("The Secret of `coldBucket`"));
+}
+
 TEST_CASE("status: a shared volume counts once") {
   Scene scene;
   CHECK(CapacityOf(scene, HostsOf(scene)).free_bytes == 1'800);

@@ -1,0 +1,40 @@
+#include "cli/bucket/bucket_check.h"
+
+#include <cstdio>
+#include <utility>
+
+#include "cli/bucket/bucket_command.h"
+#include "cli/output/safe_printf.h"
+#include "common/assign_or_return.h"
+#include "control/bucket/bucket_admin.h"
+#include "control/bucket/object_comparison.h"
+#include "control/bucket/object_format.h"
+#include "control/status/phrases.h"
+
+namespace openefs::cli {
+
+absl::StatusOr<std::set<BlobId>> CheckBucketData(const ClusterLocation& location, bool downloads) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto command, BucketCommand::Connect(location));
+  if (downloads || !command->map().has_bucket()) {
+    OPENEFS_ASSIGN_OR_RETURN(const auto live, control::CountLiveObjects(command->context()));
+    if (live.objects() == 0 && !command->map().has_bucket()) return std::set<BlobId>();
+    if (!command->map().has_bucket()) {
+      return absl::FailedPreconditionError(
+          "files have data in a bucket that a recovery has made the cluster forget: run `openefs "
+          "cluster bucket set` with it again");
+    }
+    SafePrintf("downloading %s from the bucket\n", ByteSizeText(live.bytes()));
+    std::fflush(stdout);
+  }
+  OPENEFS_ASSIGN_OR_RETURN(const control::Bucket bucket, command->OpenBucket());
+  OPENEFS_ASSIGN_OR_RETURN(control::ObjectCheck check,
+                           control::CheckObjects(command->context(), bucket, downloads));
+  for (const BlobId id : check.damaged)
+    SafePrintf("missing or changed in the bucket: %s\n", control::ObjectName(id));
+  SafePrintf("bucket: %s in use (%s), %d missing or changed; %d unused (%s)\n",
+             control::Counted(check.live.objects(), "object"), ByteSizeText(check.live.bytes()),
+             check.damaged.size(), check.unused.objects(), ByteSizeText(check.unused.bytes()));
+  return std::move(check.damaged);
+}
+
+}  // namespace openefs::cli

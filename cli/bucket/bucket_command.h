@@ -1,0 +1,59 @@
+// What the commands on the bucket for cold classes share.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "cli/backup/store_options.h"
+#include "cli/connection/cluster_connection.h"
+#include "control/bucket/bucket.h"
+#include "control/scheduler/job.h"
+
+namespace openefs::cli {
+
+// A command's connection, in the form that the control nodes' code takes.
+class BucketCommand {
+ public:
+  static absl::StatusOr<std::unique_ptr<BucketCommand>> Connect(const ClusterLocation& location);
+
+  control::JobContext& context() { return context_; }
+  metadata::RecordStore& records() { return records_; }
+  // As of Connect, or of the last control::TakeNewestState.
+  const pb::ClusterMap& map() const { return context_.cluster->map(); }
+
+  // FAILED_PRECONDITION: the cluster has none.
+  absl::Status RequireBucket() const;
+  // With the key of the control nodes. It needs the root key.
+  absl::StatusOr<control::Bucket> OpenBucket();
+
+ private:
+  BucketCommand(ClusterLocation location, ClusterConnection cluster, pb::ClusterState state);
+
+  const ClusterLocation location_;
+  const ClusterConnection cluster_;
+  const std::unique_ptr<datastore::BlobClient> blobs_;
+  const control::ConnectDataNode connect_;
+  metadata::RecordStore records_;
+  metrics::Counter items_;
+  control::JobContext context_;
+};
+
+struct BucketSetOptions {
+  ClusterLocation location;
+  BackupStoreOptions store;  // without a recovery key
+  std::string read_profile;
+  std::string read_credentials_file;
+  std::string ia_class;
+  std::string archive_class;
+};
+absl::Status RunBucketSet(const BucketSetOptions& options);
+
+struct BucketDrainOptions {
+  ClusterLocation location;
+  bool yes = false;
+  bool no_wait = false;
+};
+absl::Status RunBucketDrain(const BucketDrainOptions& options);
+
+}  // namespace openefs::cli

@@ -1,0 +1,14 @@
+// Providers charge for downloads, so a command that reads all cold data says so first.
+#pragma once
+
+#include <string>
+
+#include "cli/connection/efs_calls.h"
+
+namespace openefs::cli {
+
+// Prints "WHAT downloads up to 3.0 TiB from the bucket.", unless the file system has no data
+// there. Returns whether it did.
+bool NoteDownload(EfsCalls& calls, const std::string& file_system_id, const std::string& what);
+
+}  // namespace openefs::cli

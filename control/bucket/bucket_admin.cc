@@ -1,0 +1,236 @@
+#include "control/bucket/bucket_admin.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "common/assign_or_return.h"
+#include "common/hex.h"
+#include "common/return_if_error.h"
+#include "common/sigv4.h"
+#include "common/text.h"
+#include "control/bucket/bucket_records.h"
+#include "control/bucket/object_comparison.h"
+#include "control/bucket/object_format.h"
+#include "control/object_store/s3_lifecycle.h"
+#include "control/records/typed_records.h"
+#include "metadata/secrets/bucket_record.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr size_t kBucketIdBytes = 16;
+constexpr size_t kMostNamedObjects = 1'000'000;
+
+// It follows from a secret that the cluster has had from its beginning, so no recovery loses it.
+std::string ObjectKeyOf(const pb::ClusterState& state) {
+  return HexToBytes(Sha256Hex("openefs bucket objects " + state.secrets().handle_key()));
+}
+
+absl::Status Explain(const std::string& what, const absl::Status& status) {
+  if (status.ok()) return status;
+  return absl::FailedPreconditionError(absl::StrCat(what, ": ", status.message()));
+}
+
+absl::Status CheckSettings(const BucketSettings& settings) {
+  const pb::BucketRecord& bucket = settings.bucket;
+  for (const std::string& text :
+       {bucket.location().url(), bucket.location().ca_pem(), settings.writer.access_key(),
+        settings.writer.secret_key(), settings.reader.access_key(), settings.reader.secret_key()}) {
+    if (!IsValidUtf8(text))
+      return absl::InvalidArgumentError("the bucket's address, CA file and keys must be UTF-8");
+  }
+  for (const std::string& name : {bucket.ia_class(), bucket.archive_class()}) {
+    if (name.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.") != std::string::npos)
+      return absl::InvalidArgumentError(name + " is not an S3 storage class, such as STANDARD_IA");
+    if (IsOfflineClass(name))
+      return absl::InvalidArgumentError("objects in " + name + " cannot be read without a restore");
+  }
+  return absl::OkStatus();
+}
+
+// The stored one, or a new one that is still to be stored.
+absl::StatusOr<pb::BucketConfig> FindConfig(const Bucket& bucket, const std::string& url,
+                                            const std::string& cluster_id) {
+  absl::StatusOr<pb::BucketConfig> config = bucket.ReadConfig();
+  if (config.ok() && config->cluster_id() != cluster_id) {
+    return absl::FailedPreconditionError(
+        url + " holds the cold data of another cluster: choose another prefix");
+  }
+  if (config.ok()) return config;
+  if (!absl::IsNotFound(config.status())) return Explain("cannot read " + url, config.status());
+  pb::BucketConfig made;
+  made.set_format(kBucketFormat);
+  made.set_cluster_id(cluster_id);
+  return made;
+}
+
+// The reader must hear that an object is missing. Amazon denies that to a key that cannot list.
+absl::Status TryRequests(const Bucket& writer, const Bucket& reader, uint64_t now_ms) {
+  const std::string content = "openefs tries its rights";
+  const auto length = static_cast<uint32_t>(content.size());
+  for (const uint16_t group : kBucketGroups) {
+    const BlobId id = BlobId::Make(group, now_ms, SystemRandom::Get()->Next64());
+    OPENEFS_RETURN_IF_ERROR(Explain("cannot write objects", writer.Put(id, content)));
+    const absl::Status read = reader.Read(id, length, 0, length).status();
+    const auto listed = writer.ListAfter({id.high, id.low - 1}, 1);
+    OPENEFS_RETURN_IF_ERROR(
+        Explain("cannot delete objects", writer.store().Delete(ObjectName(id))));
+    OPENEFS_RETURN_IF_ERROR(Explain("the key for reading cannot read objects", read));
+    OPENEFS_RETURN_IF_ERROR(Explain("cannot list objects", listed.status()));
+    if (listed->empty() || listed->front().id != id)
+      return absl::FailedPreconditionError("the server's listings lack new objects");
+    const absl::Status missing = reader.store().Get(ObjectName(id), 0, 1).status();
+    if (missing.ok()) return absl::FailedPreconditionError("the server returns deleted objects");
+    if (!absl::IsNotFound(missing))
+      return Explain("the key for reading needs s3:ListBucket, to find missing objects", missing);
+  }
+  return absl::OkStatus();
+}
+
+// A bucket with files' data can be given another address only if that has the data too.
+absl::Status CheckHasAllObjects(JobContext& context, const Bucket& bucket, const std::string& url) {
+  ObjectComparison comparison;
+  while (true) {
+    OPENEFS_ASSIGN_OR_RETURN(const auto stretch, comparison.Next(context, bucket));
+    if (!stretch.has_value()) return absl::OkStatus();
+    if (stretch->damaged.empty()) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        url, " lacks objects that files use, such as ", ObjectName(stretch->damaged.front())));
+  }
+}
+
+// A bucket that files use is never replaced.
+absl::StatusOr<std::string> ChooseBucketId(JobContext& context, const pb::BucketConfig& stored,
+                                           const std::optional<pb::BucketRecord>& present,
+                                           const pb::StoreLocation& wanted) {
+  if (present.has_value()) {
+    // Where the config is gone, a new one declares that the missing objects are lost too.
+    const bool is_same = stored.id().empty() ? present->location().endpoint() == wanted.endpoint()
+                                             : stored.id() == present->id();
+    if (is_same && present->location().url() == wanted.url()) return present->id();
+    return absl::FailedPreconditionError(
+        absl::StrCat("the cold data is in ", present->location().url(), " at ",
+                     present->location().endpoint(), ": run `openefs cluster bucket drain` first"));
+  }
+  if (!stored.id().empty()) return stored.id();
+  OPENEFS_ASSIGN_OR_RETURN(const pb::ObjectCount live, CountLiveObjects(context));
+  if (live.objects() == 0)
+    return absl::BytesToHexString(SystemRandom::Get()->Bytes(kBucketIdBytes));
+  return absl::FailedPreconditionError(
+      "files have data in the bucket that this cluster had before its recovery: name that one");
+}
+
+absl::Status RegisterBucket(metadata::RecordStore& records, const pb::BucketRecord& record,
+                            uint64_t now_ms) {
+  return Decide(records, [&](Draft& draft) {
+    draft.Put(bucket_keys::kRecord, record);
+    pb::BucketSweep sweep =
+        draft.Find<pb::BucketSweep>(bucket_keys::kSweep).value_or(pb::BucketSweep());
+    if (sweep.bucket_id() == record.id()) {
+      sweep.mutable_listing()->clear_expiry_rule();
+    } else {
+      pb::BucketUse use;
+      use.set_since_ms(now_ms);
+      draft.Put(bucket_keys::kUse, use);
+      sweep.Clear();
+      sweep.set_bucket_id(record.id());
+    }
+    draft.Put(bucket_keys::kSweep, sweep);
+    return true;
+  });
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> SetBucket(JobContext& context, const SealingKey* root_key,
+                                                   const BucketSettings& settings,
+                                                   const BucketOptions& options) {
+  OPENEFS_RETURN_IF_ERROR(CheckSettings(settings));
+  const pb::ClusterState& state = *context.cluster;
+  const pb::StoreLocation& location = settings.bucket.location();
+  metadata::RecordStore records(&context.metadata, context.signal);
+  std::optional<pb::BucketRecord> present;
+  if (state.map().has_bucket()) {
+    OPENEFS_ASSIGN_OR_RETURN(present, ReadTyped<pb::BucketRecord>(records, bucket_keys::kRecord));
+  }
+  pb::BucketAccess access;
+  *access.mutable_bucket() = settings.bucket;
+  access.set_object_key(ObjectKeyOf(state));
+  const auto connect = [&](const pb::S3Key& key) {
+    *access.mutable_key() = key;
+    return Bucket::Connect(access, options);
+  };
+  OPENEFS_ASSIGN_OR_RETURN(Bucket writer, connect(settings.writer));
+  OPENEFS_ASSIGN_OR_RETURN(
+      pb::BucketConfig config,
+      FindConfig(writer, location.url(), absl::BytesToHexString(state.map().cluster_id())));
+  OPENEFS_ASSIGN_OR_RETURN(*access.mutable_bucket()->mutable_id(),
+                           ChooseBucketId(context, config, present, location));
+  OPENEFS_ASSIGN_OR_RETURN(writer, connect(settings.writer));
+  OPENEFS_ASSIGN_OR_RETURN(const Bucket reader, connect(settings.reader));
+
+  std::vector<std::string> unchecked;
+  const absl::StatusOr<std::string> expiry = writer.store().DescribeExpiry(kDataObjects);
+  if (!expiry.ok()) {
+    unchecked.push_back(absl::StrCat("The bucket's lifecycle rules cannot be read (",
+                                     expiry.status().message(),
+                                     "). A rule that expires or archives objects destroys files."));
+  } else if (!expiry->empty()) {
+    return absl::FailedPreconditionError(*expiry + ", which would destroy files: remove it");
+  }
+  OPENEFS_RETURN_IF_ERROR(TryRequests(writer, reader, state.time_ms()));
+  if (config.id().empty()) {
+    config.set_id(writer.id());
+    OPENEFS_RETURN_IF_ERROR(Explain(
+        "cannot write objects", writer.store().Create(kBucketConfig, config.SerializeAsString())));
+  }
+  if (!present.has_value() || present->location().endpoint() != location.endpoint())
+    OPENEFS_RETURN_IF_ERROR(CheckHasAllObjects(context, writer, location.url()));
+
+  pb::BucketSecrets secrets;
+  secrets.set_object_key(access.object_key());
+  *secrets.mutable_writer() = settings.writer;
+  *secrets.mutable_reader() = settings.reader;
+  metadata::SealBucketSecrets(root_key, secrets, access.mutable_bucket());
+  OPENEFS_RETURN_IF_ERROR(RegisterBucket(records, access.bucket(), state.time_ms()));
+  OPENEFS_RETURN_IF_ERROR(
+      ChangeBucket(context.metadata, context.signal, state.map().bucket(), pb::SetBucket::USE));
+  return unchecked;
+}
+
+absl::StatusOr<ObjectCheck> CheckObjects(JobContext& context, const Bucket& bucket,
+                                         bool downloads) {
+  OPENEFS_RETURN_IF_ERROR(bucket.CheckIdentity());
+  metadata::RecordStore records(&context.metadata, context.signal);
+  OPENEFS_ASSIGN_OR_RETURN(const auto use, ReadTyped<pb::BucketUse>(records, bucket_keys::kUse));
+  std::set<BlobId> reported;
+  for (const pb::BlobId& id : use.damaged()) reported.insert(FromProto(id));
+  ObjectCheck check;
+  ObjectComparison comparison;
+  while (true) {
+    OPENEFS_ASSIGN_OR_RETURN(auto stretch, comparison.Next(context, bucket));
+    if (!stretch.has_value()) break;
+    for (const auto& [id, length] : stretch->live) CountObject(ObjectBytes(length), &check.live);
+    for (const auto& [id, bytes] : stretch->unused) CountObject(bytes, &check.unused);
+    std::erase_if(stretch->live, [&](const ObjectStretch::Live& object) {
+      return (!downloads && !reported.contains(object.id)) ||
+             std::ranges::binary_search(stretch->damaged, object.id);
+    });
+    OPENEFS_ASSIGN_OR_RETURN(const std::vector<BlobId> changed,
+                             FindDamagedObjects(bucket, stretch->live, /*whole=*/true));
+    if (check.damaged.size() >= kMostNamedObjects) continue;
+    check.damaged.insert(stretch->damaged.begin(), stretch->damaged.end());
+    check.damaged.insert(changed.begin(), changed.end());
+  }
+  std::erase_if(reported, [&](BlobId id) { return check.damaged.contains(id); });
+  OPENEFS_RETURN_IF_ERROR(ForgetDamage(records, {reported.begin(), reported.end()}));
+  UseReport report{.damaged = {check.damaged.begin(), check.damaged.end()}};
+  report.damaged.resize(std::min<size_t>(report.damaged.size(), kMostDamagedObjects));
+  OPENEFS_RETURN_IF_ERROR(ReportBucketUse(records, bucket.meter(), report));
+  return check;
+}
+
+}  // namespace openefs::control
