@@ -35,12 +35,6 @@ absl::StatusOr<int64_t> BackupRetentionDays(const BackupCreateOptions& options) 
       SpellMinutes(minutes));
 }
 
-bool HasRecoveryPoint(EfsCalls& calls, const std::string& id) {
-  const auto listed =
-      calls.Call("ListRecoveryPointsByResource", {{"ResourceArn", id}, {"MaxResults", 1}});
-  return listed.ok() && !listed->at("RecoveryPoints").as_array().empty();
-}
-
 absl::Status RunBackupCreate(EfsCalls& calls, const BackupCreateOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(const int64_t days, BackupRetentionDays(options));
   const auto id = calls.FindFileSystem(options.file_system);
@@ -48,7 +42,7 @@ absl::Status RunBackupCreate(EfsCalls& calls, const BackupCreateOptions& options
   boost::json::object request = {{"ResourceArn", *id}, {"BackupVaultName", options.vault}};
   if (days != 0) request["Lifecycle"].emplace_object()["DeleteAfterDays"] = days;
   if (options.full) request["BackupOptions"].emplace_object()["Full"] = "enabled";
-  if (options.full || !HasRecoveryPoint(calls, *id)) NoteDownload(calls, *id, "A full backup");
+  NoteBackupDownload(calls, *id, options.full);
   auto job = calls.Call("StartBackupJob", request);
   if (job.ok() && !options.no_wait) job = AwaitBackupJob(calls, *job);
   if (!job.ok()) return job.status();

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "cli/backup/backup_calls.h"
+#include "cli/connection/download_notice.h"
 #include "cli/input/command.h"
 #include "cli/output/safe_printf.h"
 #include "control/backup/plans.h"
@@ -32,6 +33,7 @@ absl::Status PrintAutomaticBackupRules(EfsCalls& calls) {
 absl::Status RunBackupPolicy(EfsCalls& calls, const BackupPolicyOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
+  if (options.setting == "on") NoteBackupDownload(calls, *id, /*full=*/false);
   const char* status = options.setting == "on" ? "ENABLED" : "DISABLED";
   const auto reply = options.setting.empty()
                          ? calls.Call("DescribeBackupPolicy", {{"FileSystemId", *id}})

@@ -26,4 +26,11 @@ bool NoteDownload(EfsCalls& calls, const std::string& file_system_id, const std:
   return true;
 }
 
+void NoteBackupDownload(EfsCalls& calls, const std::string& file_system_id, bool full) {
+  const auto listed = calls.Call("ListRecoveryPointsByResource",
+                                 {{"ResourceArn", file_system_id}, {"MaxResults", 1}});
+  if (full || !listed.ok() || listed->at("RecoveryPoints").as_array().empty())
+    NoteDownload(calls, file_system_id, "A full backup");
+}
+
 }  // namespace openefs::cli

@@ -11,4 +11,7 @@ namespace openefs::cli {
 // there. Returns whether it did.
 bool NoteDownload(EfsCalls& calls, const std::string& file_system_id, const std::string& what);
 
+// The same if the file system's next backup is `full`, or its first.
+void NoteBackupDownload(EfsCalls& calls, const std::string& file_system_id, bool full);
+
 }  // namespace openefs::cli

@@ -131,6 +131,7 @@ absl::Status RegisterBucket(metadata::RecordStore& records, const pb::BucketReco
         draft.Find<pb::BucketSweep>(bucket_keys::kSweep).value_or(pb::BucketSweep());
     if (sweep.bucket_id() == record.id()) {
       sweep.mutable_listing()->clear_expiry_rule();
+      sweep.mutable_listing()->clear_time_ms();  // the next one is due at once
     } else {
       pb::BucketUse use;
       use.set_since_ms(now_ms);

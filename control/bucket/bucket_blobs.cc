@@ -50,15 +50,13 @@ class BucketBlobClient final : public datastore::BlobClient {
   BucketBlobClient(std::unique_ptr<BlobClient> disks, BucketLinkOptions options, const Clock* clock)
       : is_front_end_(options.is_front_end),
         clock_(*clock),
-        disks_(std::move(disks)),
-        link_(std::move(options), [this] { return TimeMs(); }) {}
+        link_(std::move(options), [this] { return TimeMs(); }),
+        disks_(std::move(disks)) {}
 
-  // Callbacks of either side may call this client, so all its members must still exist.
   ~BucketBlobClient() override {
     link_.Stop();
     readers_.Stop();
     writers_.Stop();
-    disks_.reset();
   }
 
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap> map) override {
@@ -137,7 +135,6 @@ class BucketBlobClient final : public datastore::BlobClient {
   // Constant.
   const bool is_front_end_;
   const Clock& clock_;
-  std::unique_ptr<BlobClient> disks_;
 
   std::atomic<int64_t> time_offset_ms_ = kNotTold;  // of the cluster's time from clock_'s BootNs
   mutable Mutex mu_;
@@ -147,6 +144,7 @@ class BucketBlobClient final : public datastore::BlobClient {
   BucketLink link_;
   LazyPool readers_{kReadThreads, kMaxQueuedReads};
   LazyPool writers_{kWriteThreads, kMaxQueuedWrites};
+  const std::unique_ptr<BlobClient> disks_;  // last: its callbacks may call this client
 };
 
 void BucketBlobClient::Write(BufferList bytes, BlobTarget target,
@@ -160,7 +158,9 @@ void BucketBlobClient::Write(BufferList bytes, BlobTarget target,
     };
     return writers_.Run(std::move(upload), requester, length);
   }
-  if (is_front_end_ && BucketMakesRoom(*Map(), target.pool.zone)) {
+  // The NFS probe has no file system, and shall report full disks as such.
+  if (is_front_end_ && target.requester.file_system != 0 &&
+      BucketMakesRoom(*Map(), target.pool.zone)) {
     done = [done = std::move(done)](absl::StatusOr<WrittenBlob> blob) mutable {
       if (absl::IsResourceExhausted(blob.status()))
         blob = absl::UnavailableError("the disks are full until files have moved to the bucket");

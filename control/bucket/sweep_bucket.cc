@@ -119,7 +119,8 @@ absl::StatusOr<RoundEnd> SweepBucketJob::Sweep(JobContext& context,
   }
   if (pass_.has_value() && !pass_->IsBasedOn(sweep)) pass_.reset();
   if (!pass_.has_value()) {
-    if (sweep.has_listing() && sweep.round() < sweep.listing().round() + kRoundsBetweenListings)
+    const pb::BucketSweep::Listing& last = sweep.listing();
+    if (last.time_ms() != 0 && sweep.round() < last.round() + kRoundsBetweenListings)
       return RoundEnd::kIdle;
     OPENEFS_RETURN_IF_ERROR(bucket_->CheckIdentity());
     pass_.emplace(sweep);

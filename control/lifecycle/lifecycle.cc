@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 #include "absl/strings/str_cat.h"
+#include "common/cold_bucket.h"
 #include "common/limits.h"
 #include "common/log.h"
 #include "common/mutex.h"
@@ -102,7 +103,7 @@ void LifecycleJob::Note(JobContext& context, const metadata::Record& record) {
   }
 }
 
-// Without its pool a class takes no data: the files stay where they are.
+// Without its pool or a bucket, a class takes no data: the files stay where they are.
 void LifecycleJob::MakePools(JobContext& context, const Open& open) {
   MutexLock lock(mu_);
   const int64_t now_ms = context.clock.MonotonicMs();
@@ -114,7 +115,7 @@ void LifecycleJob::MakePools(JobContext& context, const Open& open) {
     next_attempt_ms_[pool] = now_ms + idle_interval_ms();
     const absl::Status made =
         DefinePlacementGroups(context.metadata, *context.cluster, pool, context.signal);
-    if (made.ok() || absl::IsCancelled(made)) continue;
+    if (made.ok() || absl::IsCancelled(made) || UsesBucket(context.cluster->map())) continue;
     Log(LogLevel::kWarning, "control.lifecycle.no_pool",
         {{"pool", pool.Name()}, {"error", made.ToString()}});
   }

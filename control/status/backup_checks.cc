@@ -1,4 +1,5 @@
 #include "absl/strings/str_cat.h"
+#include "common/cold_bucket.h"
 #include "control/placement/pool_room.h"
 #include "control/status/disks.h"
 #include "control/status/health_checks.h"
@@ -31,7 +32,7 @@ void HealthChecks::CheckBackups() {
   const uint64_t room =
       needed == 0 ? 0
                   : PoolRoom(map_, seen_.data_nodes, pools, PoolRoom::Space::kWhenEmpty).Of(pools);
-  if (needed > room) {
+  if (needed > room && !UsesBucket(map_)) {
     Advise(absl::StrCat(
                "The backups would not fit back: a restore stores each clone in full, and needs ",
                ByteSizeText(needed), ". Empty, the data disks hold ", ByteSizeText(room), "."),

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "common/cold_bucket.h"
 #include "common/return_if_error.h"
 #include "common/text.h"
 #include "control/placement/fragment_places.h"
@@ -137,6 +138,7 @@ std::vector<PoolSpace> UsableSpacesOf(const Observation& seen) {
   for (const ClusterDisk& disk : DisksOf(seen)) names[disk.node] = disk.Name();
   std::vector<PoolSpace> spaces;
   for (const pb::UsableSpace& space : metadata::UsableSpaceOf(seen.state.map(), rooms)) {
+    if (space.storage_class() != 0 && UsesBucket(seen.state.map())) continue;
     spaces.push_back({{static_cast<StorageClass>(space.storage_class()), space.zone()},
                       space.available_bytes(),
                       space.total_bytes(),

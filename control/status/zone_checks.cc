@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "common/cold_bucket.h"
 #include "control/status/health_checks.h"
 #include "control/status/zone_health.h"
 
@@ -30,7 +31,9 @@ void HealthChecks::CheckZones() {
     if (health.state == ZoneState::kSlow && !health.is_overdue) {
       Advise(text);
     } else if (health.state == ZoneState::kFull) {
-      Degrade(text, AddHosts("hosts with new disks; or delete files"));
+      // CheckWritablePools says that writers wait.
+      if (!BucketMakesRoom(map_, ""))
+        Degrade(text, AddHosts("hosts with new disks; or delete files"));
     } else {
       Add(none_serves ? Health::kUnavailable : Health::kDegraded, DataSafety::kSafe, text,
           has_remedy ? Remedy() : look);

@@ -105,8 +105,8 @@ bool IsFrontEndsWork(const pb::Operation& operation) {
     case pb::Operation::kAdmitGuest:
       return true;
     case pb::Operation::kChangeRecords:
-      return SaysAvailable(operation.change_records()) ||
-             ReportsBucketUse(operation.change_records());
+      return ReportsBucketUse(operation.change_records()) ||
+             SaysAvailable(operation.change_records());
     case pb::Operation::kExpireClient:  // only the leader knows that a lease has run out
       return false;
     default:

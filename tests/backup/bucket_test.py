@@ -126,7 +126,8 @@ class BucketCases:
         self.make_cold_files()
         self.assertEqual(self.proxy.data_requests["PUT"], 4)
         self.assertLess(sum(self.objects().values()), 1.001 * COLD_BYTES)
-        self.cluster.must("backup", "create", "logs")
+        incremental = self.cluster.run("backup", "create", "logs")
+        self.assertEqual((incremental.returncode, incremental.stderr), (0, ""))
         self.cluster.must("fs", "du", "logs")
         self.assertEqual(self.proxy.data_requests["GET"], 0)
         with self.mount() as client:

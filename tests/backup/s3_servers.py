@@ -2,14 +2,17 @@
 "reader", which cannot write.
 """
 
+import importlib
 import json
 import os
 import pathlib
 import socket
 import subprocess
+import sys
 import uuid
 
-from disaster import dev
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "cli"))
+dev = importlib.import_module("dev")
 
 CEPH_CONFIG = """[global]
 fsid = {fsid}

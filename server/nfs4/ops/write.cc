@@ -91,6 +91,8 @@ bool HasCurrentDataKey(const CompoundContext& context) {
 
 awaitable<Write::StoredBlob> Write::Store(CompoundContext& context) {
   const Pool pool = {.zone = context.exported->zone};
+  if (context.exported->has_lifecycle && context.services->free_space().AwaitsBucket(pool.zone))
+    co_return absl::UnavailableError("files are moving to the bucket");
   traffic::Slot slot(data_.size() >= traffic::kLargeIoBytes ? context.ticket : nullptr,
                      {.pool = pool, .writes = true}, data_.size());
   if (slot.must_wait()) {

@@ -110,9 +110,11 @@ TEST_CASE("bucket: writers to full disks wait only while room can still come") {
                             cluster.on.groups.State()->map(), std::make_unique<FullDisks>());
   const auto write = [&](const std::string& zone) {
     front_end.client->SetClusterMap(metadata::MapOf(cluster.on.groups.State()));
-    return front_end.Write({Buffer::Copy("x")}, {nullptr, {.zone = zone}}).status();
+    return front_end.Write({Buffer::Copy("x")}, {nullptr, {.zone = zone}, {.file_system = 7}})
+        .status();
   };
   CHECK(absl::IsUnavailable(write("")));
+  CHECK(absl::IsResourceExhausted(front_end.Write({Buffer::Copy("a probe")}, {}).status()));
   REQUIRE(cluster.Change(pb::SetBucket::NOTE_FULL, {""}).ok());
   CHECK(absl::IsResourceExhausted(write("")));
   CHECK(absl::IsUnavailable(write("az-a")));

@@ -5,9 +5,12 @@
 #include "control/keys/jobs.h"
 #include "metadata/client/record_store.h"
 #include "metadata/secrets/access_secret.h"
+#include "metadata/secrets/bucket_record.h"
 #include "metadata/secrets/cluster_authority.h"
 #include "metadata/secrets/master_key.h"
 #include "metadata/secrets/root_key_claim.h"
+#include "metadata/secrets/vault.h"
+#include "proto/bucket_keys.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/system_group.h"
@@ -78,6 +81,29 @@ TEST_CASE("records are sealed by the new root key, and then the old one is not n
   CHECK(CountProofs(metadata::RootKeysInUse(world.records).value()) == 1);
   CHECK(metadata::ClaimForRootKey(world.records, SealingKey(kNew)).ok());
   CHECK(absl::IsDataLoss(metadata::ClaimForRootKey(world.records, SealingKey(kOld))));
+}
+
+TEST_CASE("the bucket's keys follow a new root key, and the vault gives only the one for reading") {
+  World world;
+  pb::BucketSecrets secrets;
+  secrets.set_object_key(std::string(SealingKey::kBytes, 'b'));
+  secrets.mutable_writer()->set_secret_key("writes");
+  secrets.mutable_reader()->set_secret_key("reads");
+  pb::BucketRecord bucket;
+  const SealingKey old(kOld);
+  metadata::SealBucketSecrets(&old, secrets, &bucket);
+  REQUIRE(
+      world.records
+          .Change(metadata::RecordChange().Put(bucket_keys::kRecord, bucket.SerializeAsString()))
+          .value());
+  pb::VaultRequest open;
+  open.mutable_open_bucket();
+  const auto vault = metadata::MakeVault(&world.system, std::make_shared<const SealingKey>(kNew));
+  CHECK(absl::IsUnavailable(vault->Ask(open, world.context.signal).status()));
+  world.Run(std::make_shared<const SealingKey>(kNew, std::vector<std::string>{kOld}));
+  const pb::BucketAccess access = vault->Ask(open, world.context.signal).value().bucket();
+  CHECK(access.key().secret_key() == "reads");
+  CHECK(access.bucket().secrets().empty());
 }
 
 TEST_CASE("certificates stay good when the root key that they came from is gone") {

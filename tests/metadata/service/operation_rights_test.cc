@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 #include <string>
 
+#include "proto/bucket_keys.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 #include "proto/enrolment_keys.h"
@@ -165,6 +166,16 @@ TEST_CASE("a front-end reads no secret in a record") {
       key.ParseFromString(AsFrontEndSees(efs_keys::AccessKey("AKIA"), key.SerializeAsString())));
   CHECK(key.user() == "ann");
   CHECK(key.secret().size() == 32);
+}
+
+TEST_CASE("a front-end reports its use of the bucket, and has no say in what is deleted") {
+  CHECK(MayRun(kFrontEnd, Put(bucket_keys::kUse)));
+  CHECK_FALSE(MayRun(kFrontEnd, Put(bucket_keys::kSweep)));
+  CHECK_FALSE(MayRun(kFrontEnd, Put(bucket_keys::kRecord)));
+  CHECK(AsFrontEndSees(bucket_keys::kRecord, "keys").empty());
+  pb::SegmentRequest set;
+  set.add_operations()->mutable_set_bucket();
+  CHECK_FALSE(MayRun(kFrontEnd, set));
 }
 
 TEST_CASE("metadata and control nodes run every operation") {
