@@ -37,7 +37,7 @@ ClusterRecord RecordIn(const boost::json::value& config_map) {
   ClusterRecord record;
   record.cluster_id = HexToBytes(TextAt(config_map, "/data/cluster-id"));
   record.authority = TextAt(config_map, "/data/ca.pem");
-  record.backup_problem = TextAt(config_map, absl::StrCat("/data/", kBackupProblemKey));
+  record.value_problems = TextAt(config_map, absl::StrCat("/data/", kBackupProblemKey));
   boost::json::error_code missing;
   const boost::json::value* const data = config_map.find_pointer("/data", missing);
   if (data == nullptr || !data->is_object()) return record;
@@ -66,7 +66,7 @@ boost::json::object DataOfRecord(const ClusterRecord& record) {
   for (const auto& [pod, disks] : record.disks) data[pod + ".disks"] = absl::StrJoin(disks, " ");
   for (const auto& [disk, path] : record.disk_paths) data[disk + ".path"] = path;
   for (const auto& [pod, zone] : record.node_zones) data[pod + kNodeZoneSuffix] = zone;
-  if (!record.backup_problem.empty()) data[kBackupProblemKey] = record.backup_problem;
+  if (!record.value_problems.empty()) data[kBackupProblemKey] = record.value_problems;
   if (!record.cluster_id.empty()) data["cluster-id"] = absl::BytesToHexString(record.cluster_id);
   if (!record.authority.empty()) data["ca.pem"] = record.authority;
   return data;

@@ -21,7 +21,7 @@ struct ClusterRecord {
   std::map<std::string, std::set<std::string>> disks;  // that have data nodes, by pod
   std::map<std::string, std::string> disk_paths;       // by the disks' names
   std::map<std::string, std::string> node_zones;       // as in HelmRelease
-  std::string backup_problem;                          // as in HelmRelease
+  std::string value_problems;  // a line "NAME: why" for each value that is not in effect
 
   bool operator==(const ClusterRecord&) const = default;
 };

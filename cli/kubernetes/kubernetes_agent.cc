@@ -20,9 +20,11 @@
 #include "cli/kubernetes/cluster_record.h"
 #include "cli/kubernetes/driver_keys.h"
 #include "cli/kubernetes/pod_backups.h"
+#include "cli/kubernetes/pod_bucket.h"
 #include "cli/kubernetes/pod_disks.h"
 #include "cli/kubernetes/pod_readiness.h"
 #include "cli/kubernetes/pod_roles.h"
+#include "cli/kubernetes/pod_values.h"
 #include "cli/output/report.h"
 #include "common/assign_or_return.h"
 #include "common/log.h"
@@ -171,9 +173,11 @@ absl::Status RunPodAgent(const AgentOptions& options) {
   const metrics::ReadinessMonitor monitor("agent",
                                           [&agent](const auto&) { return agent.Readiness(); });
   const std::string name = StatefulSetOf(options.pod);
-  std::optional<PodBackups> backups;
-  if (auto api = ConnectAgentToKubernetes(); api && options.pod.pod == PodName(name, 0))
-    backups.emplace(std::move(api), name, [&agent] { return agent.cluster_serves(); });
+  std::optional<PodValues> values;
+  if (auto api = ConnectAgentToKubernetes(); api && options.pod.pod == PodName(name, 0)) {
+    values.emplace(std::move(api), name, std::vector{BackupsValue(), ColdBucketValue()},
+                   [&agent] { return agent.cluster_serves(); });
+  }
   WaitForShutdownSignal();
   // Every step can be repeated, and a bucket that does not answer must not delay a drain.
   std::_Exit(0);

@@ -153,8 +153,8 @@ void AddSecretOptions(CLI::App& set_up, SecretOptions* options) {
                     "Secret of the backups' recovery key");
   set_up.add_flag("--generate-recovery-key", options->generates_recovery_key,
                   "Create that Secret if it is missing");
-  set_up.add_option("--bucket-key-secret", options->bucket_key,
-                    "Secret that must hold the keys of the backups' bucket");
+  set_up.add_option("--bucket-key-secret", options->bucket_keys,
+                    "Secret that must hold the keys of a bucket; repeat for each");
 }
 
 }  // namespace

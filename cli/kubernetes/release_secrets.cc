@@ -43,11 +43,7 @@ absl::StatusOr<std::string> ProvideSecret(KubernetesClient& api, const std::stri
   return absl::InvalidArgumentError(absl::StrCat("the Secret ", name, " has no key ", key));
 }
 
-absl::Status ProvideBackupSecrets(KubernetesClient& api, const SecretOptions& options) {
-  if (!options.bucket_key.empty()) {
-    OPENEFS_RETURN_IF_ERROR(
-        ProvideSecret(api, options.bucket_key, "credentials", "", "the bucket's keys").status());
-  }
+absl::Status ProvideRecoveryKey(KubernetesClient& api, const SecretOptions& options) {
   if (options.recovery_key.empty()) return absl::OkStatus();
   return ProvideSecret(api, options.recovery_key, "recovery-key",
                        options.generates_recovery_key ? RandomKeyText() : "",
@@ -71,7 +67,11 @@ absl::StatusOr<SealingKey> ProvideSecrets(KubernetesClient& api, const SecretOpt
     return absl::InvalidArgumentError(absl::StrCat("root-key in the Secret ", options.root_key,
                                                    ": ", root_key.status().message()));
   }
-  OPENEFS_RETURN_IF_ERROR(ProvideBackupSecrets(api, options));
+  for (const std::string& secret : options.bucket_keys) {
+    OPENEFS_RETURN_IF_ERROR(
+        ProvideSecret(api, secret, "credentials", "", "the bucket's keys").status());
+  }
+  OPENEFS_RETURN_IF_ERROR(ProvideRecoveryKey(api, options));
   for (const std::string& secret : options.access_keys) {
     const std::string fresh =
         absl::StrCat("[default]\naws_access_key_id = ", control::RandomAccessKeyId(),

@@ -17,7 +17,7 @@ struct SecretOptions {
   std::vector<std::string> access_keys;
   std::string recovery_key;
   bool generates_recovery_key = false;
-  std::string bucket_key;
+  std::vector<std::string> bucket_keys;  // for backups and for cold data
 };
 
 // Creates those that are missing, and returns the root key. No root key is made if the release

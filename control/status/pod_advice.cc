@@ -3,9 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 
 namespace openefs::control {
 namespace {
@@ -17,21 +21,28 @@ constexpr std::array<std::string_view, 9> kCommandsOfHosts = {
     "openefs cluster restart",  "openefs cluster set-address",  "openefs cluster token"};
 
 // Only the operator knows where the chart is, so `helm upgrade` cannot be printed.
+std::string GetValuesCommand(const HelmRelease& release) {
+  return absl::StrCat("helm -n ", release.own_namespace, " get values ", release.name);
+}
+
 Remedy ChangeValues(const HelmRelease& release, const std::string& change) {
-  return {absl::StrCat("helm -n ", release.own_namespace, " get values ", release.name),
-          absl::StrCat("then upgrade the release: ", change)};
+  return {GetValuesCommand(release), absl::StrCat("then upgrade the release: ", change)};
 }
 
 }  // namespace
 
 std::vector<HealthFinding> ReleaseFindings(const HelmRelease& release) {
   std::vector<HealthFinding> findings;
-  if (!release.backup_problem.empty()) {
+  for (const auto line : absl::StrSplit(release.backup_problem, '\n', absl::SkipEmpty())) {
+    const std::pair<std::string, std::string> parts =
+        absl::StrSplit(line, absl::MaxSplits(": ", 1));
+    const auto& [value, why] = parts;
     findings.push_back(
         {Health::kDegraded, DataSafety::kSafe,
-         absl::StrCat("The chart's value `backups` is not in effect: ", release.backup_problem,
-                      "."),
-         ChangeValues(release, "correct `backups`; or correct its Secrets"), "backups/values"});
+         absl::StrCat("The chart's value `", value,
+                      "` is not in effect: ", absl::StripSuffix(why, "."), "."),
+         ChangeValues(release, absl::StrCat("correct `", value, "`; or correct its Secrets")),
+         value + "/values"});
   }
   if (!release.has_block_volumes && !release.nodes_are_permanent) {
     findings.push_back(
@@ -71,6 +82,13 @@ Remedy RemedyInPod(const HelmRelease& release, const Remedy& on_host) {
   }
   if (on_host.command.empty()) return on_host;
   const auto is_it = [&](std::string_view name) { return on_host.command.starts_with(name); };
+  // The image has no shell that could give this command its keys.
+  if (is_it("openefs cluster bucket set")) {
+    return {GetValuesCommand(release),
+            absl::StrCat(on_host.hint,
+                         ". The Secret of `coldBucket` has the keys, and a higher "
+                         "coldBucket.revision sets the bucket again")};
+  }
   if (is_it("openefs ") && std::ranges::none_of(kCommandsOfHosts, is_it))
     return {release.InOwnPod(on_host.command), on_host.hint};
   return {absl::StrCat("kubectl -n ", release.own_namespace, " get pods -o wide"),

@@ -25,6 +25,7 @@ EVERYTHING = {"nodes": NODES, "disks": ["/mnt/disk 1", "/mnt/disk2"], "indexDisk
               "extraEnv": [{"name": "TZ", "value": "UTC"}], "extraVolumes": [{"name": "backups", "hostPath": {"path": "/backups"}}],
               "extraVolumeMounts": [{"name": "backups", "mountPath": "/backups"}]}
 VOLUMES = {"volumes": {"storageClass": "block", "data": "200Gi", "pods": 3}, "backups": {"store": "s3://backups/prod"}}
+BUCKET = {"url": "s3://cold/prod", "ca": "-----BEGIN CERTIFICATE-----\n", "archiveClass": "GLACIER_IR"}
 EXTERNAL = {"external": {"api": ["https://10.0.1.11:2999"], "frontEnds": ["az-a=10.0.1.11"], "ca": "-----BEGIN CERTIFICATE-----\n"},
             "csi": {"clusterName": "prod"}}
 
@@ -60,7 +61,7 @@ class ChartTest(unittest.TestCase):
         cls.volumes = Rendered(VOLUMES)
 
     def test_lint(self):
-        for values in {}, EVERYTHING, EXTERNAL, VOLUMES:
+        for values in {}, EVERYTHING, EXTERNAL, VOLUMES, {"coldBucket": BUCKET}:
             done = helm("lint", "--strict", values=values)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
@@ -84,6 +85,26 @@ class ChartTest(unittest.TestCase):
         self.assertEqual(before | {"replicas": 3}, after)
         self.assertEqual(["PodDisruptionBudget" in each.kinds for each in (small, self.volumes)], [False, True])
         self.assertEqual({name for name, pod in self.volumes.pods.items() if "hostPath" in json.dumps(pod)}, {"openefs-csi-node"})
+
+    def test_a_bucket_is_set_drained_and_cleared_without_a_restart(self):
+        for bucket in BUCKET, BUCKET | {"drain": True}, {"drain": True}, None:
+            with self.subTest(bucket=bucket):
+                objects = Rendered({"coldBucket": bucket}).objects
+                self.assertEqual(objects["StatefulSet", "openefs"], self.default.objects["StatefulSet", "openefs"])
+                settings, wanted = objects["ConfigMap", "openefs-settings"]["data"], bucket or {}
+                self.assertLessEqual(wanted.items(), (json.loads(settings["coldBucket.json"]) or {}).items())
+                self.assertEqual(settings.get("coldBucket-ca.pem"), wanted.get("ca"))
+
+    def test_set_up_requires_the_buckets_secret_only_if_it_is_read(self):
+        for change, secret in [({}, "openefs-cold-bucket-key"), ({"credentials": "role"}, None), ({"drain": True}, None), ({"url": ""}, None),
+                               ({"credentials": "role", "readProfile": "readers", "secretName": "own"}, "own")]:
+            with self.subTest(change=change):
+                rendered = Rendered(VOLUMES | {"coldBucket": {"url": "s3://backups/prod-cold"} | change})
+                job, = rendered.pods["openefs-set-up"]["containers"]
+                required = {word.split("=")[1] for word in job["args"] if word.startswith("--bucket-key-secret=")}
+                self.assertEqual(required, {"openefs-bucket-key", secret} - {None})
+                readable, = (rule["resourceNames"] for rule in rendered.objects["Role", "openefs-set-up"]["rules"] if rule["resources"] == ["secrets"])
+                self.assertLessEqual(required, set(readable))
 
     def test_no_directory_of_the_node_is_mounted_by_a_sub_path(self):
         self.assertNotIn("subPath", self.full.text)
@@ -155,7 +176,8 @@ class ChartTest(unittest.TestCase):
         whole_state = {name for name, container, _ in self.full.containers()
                        if any(each["name"] == "state" and "subPath" not in each for each in container["volumeMounts"])}
         self.assertEqual(whole_state, trusted)
-        self.assertEqual(self.full.mounting("openefs-recovery-key") | self.full.mounting("openefs-bucket-key"), {"openefs/agent"})
+        for key in "recovery", "bucket", "cold-bucket":
+            self.assertEqual(self.full.mounting(f"openefs-{key}-key"), {"openefs/agent"})
         self.assertEqual({name.split("/")[1] for name in self.full.mounting("token")},
                          {"prepare", "agent", "set-up", "check-unused", "provisioner", "resizer", "snapshotter"})
         self.assertEqual({pod["automountServiceAccountToken"] for pod in self.full.pods.values()}, {False})
@@ -226,6 +248,17 @@ class ChartTest(unittest.TestCase):
             ({"volumes": VOLUMES["volumes"] | {"pods": 2}}, "/volumes/pods"),
             ({"volumes": VOLUMES["volumes"] | {"storageClass": "openefs"}}, "is served by openefs"),
             ({"backups": {"store": "s3://backups/prod/", "attach": "s3://backups/prod"}}, "need another location"),
+            ({"backups": {"ca": "ca.pem"}}, "backups.ca: must hold PEM"),
+            ({"coldBucket": {"ca": "ca.pem"}}, "coldBucket.ca: must hold PEM"),
+            ({"coldBucket": {"url": "/srv/cold"}}, "/coldBucket/url"),
+            ({"coldBucket": {"store": "s3://cold"}}, "'store' not allowed"),
+            ({"coldBucket": {"endpoint": "s3.example.com"}}, "/coldBucket/endpoint"),
+            ({"coldBucket": {"drain": "false"}}, "/coldBucket/drain"),
+            ({"coldBucket": {"iaClass": "standard ia"}}, "/coldBucket/iaClass"),
+            ({"coldBucket": {"archiveClass": "DEEP_ARCHIVE"}}, "coldBucket.archiveClass: objects in DEEP_ARCHIVE cannot be read"),
+            (VOLUMES | {"coldBucket": {"url": "s3://backups"}}, "overlaps the backup store s3://backups/prod"),
+            (VOLUMES | {"coldBucket": {"url": "s3://backups/prod/cold/"}}, "overlaps the backup store"),
+            (EXTERNAL | {"coldBucket": BUCKET}, "an external cluster has its own bucket"),
             ({"stopMetadataOf": "openefs-1"}, "has no pod openefs-1"),
             ({"monitoring": {"rules": "alerts.yml"}}, "--set-file"),
         ]:

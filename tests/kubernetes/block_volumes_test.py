@@ -14,7 +14,8 @@ from manual_case import UPGRADE, WORKERS, ManualCase, client
 from simulated_volumes import DRIVER, directory_of
 from terminal import Terminal, blocks_of
 
-sys.path.append(str(ROOT / "tests/backup"))
+sys.path += [str(ROOT / "tests/backup"), str(ROOT / "tests/cli")]
+import ports  # noqa: E402
 from s3_servers import SeaweedFs  # noqa: E402
 
 
@@ -42,6 +43,14 @@ class VolumeCase(ManualCase):
         self.time_until_writes("its volumes were attached")
         self.check("a node is down")
         self.nodes.remove(node)
+
+    def create_bucket(self, name, value):
+        """For that value of the chart."""
+        self.scratch = self.terminal.home
+        server = SeaweedFs(self, HUB)
+        boto3.client("s3", "us-east-1", endpoint_url=server.endpoint, verify=server.certificate, aws_access_key_id="test",
+                     aws_secret_access_key="secret").create_bucket(Bucket=name)
+        self.names = {"https://s3.example.com": f"{server.endpoint} --set-file {value}.ca={server.certificate}", "VOLUME": "pvc-1"}
 
     def time_until_writes(self, what):
         began = time.monotonic()
@@ -236,11 +245,7 @@ class OnePod(VolumeCase):
         self.restore({"prod2": "prod3", "attach=s3://backups/prod": "attach=s3://backups/prod2"})
 
     def back_up(self):
-        self.scratch = self.terminal.home
-        bucket = SeaweedFs(self, HUB)
-        boto3.client("s3", "us-east-1", endpoint_url=bucket.endpoint, verify=bucket.certificate, aws_access_key_id="test",
-                     aws_secret_access_key="secret").create_bucket(Bucket="backups")
-        self.names = {"https://s3.example.com": f"{bucket.endpoint} --set-file backups.ca={bucket.certificate}", "VOLUME": "pvc-1"}
+        self.create_bucket("backups", "backups")
         self.start_writer()
         self.set_backups_up(self.names)
         self.blocks = self.writer()["blocks"]
@@ -271,5 +276,94 @@ class OnePod(VolumeCase):
         self.assertNotIn((self.terminal.home / "recovery-key").read_text(), (KUBE / "terminal.log").read_text())
 
 
+class ColdBucket(VolumeCase):
+    def setUp(self):
+        super().setUp()
+        self.install_on_volumes(1, "1Gi")
+        self.create_bucket("cold", "coldBucket")
+        self.assert_refused("--reuse-values --set coldBucket.url=s3://cold/prod", "create secret generic openefs-cold-bucket-key")
+        self.write_keys("reader")
+        self.assertIn("no backup", self.paste("Cold data in a bucket", 0, self.names))
+        self.await_bucket()
+
+    def write_keys(self, reader):
+        keys = blocks_of("Cold data in a bucket", "ini")[0].replace("READ_ONLY_KEY", reader).replace("ACCESS_KEY", "test")
+        (self.terminal.home / "cold-credentials").write_text(re.sub(r"\w*SECRET\w*", "secret", keys))
+
+    def replace_keys(self, reader):
+        self.write_keys(reader)
+        self.terminal.type("kubectl -n openefs create secret generic openefs-cold-bucket-key --from-file credentials=cold-credentials "
+                           "--dry-run=client -o yaml | kubectl replace -f -")
+
+    def await_bucket(self):
+        wait_for(lambda: self.status().get("bucket"), "the bucket is set")
+        self.await_healthy()
+
+    def await_no_bucket(self):
+        wait_for(lambda: self.status().get("bucket", "unknown") is None, "the bucket is drained")
+
+    def restart_sets_nothing(self):
+        old = self.nodes.pod("openefs-0")
+        self.terminal.type("kubectl -n openefs delete pod openefs-0")
+        wait_for(lambda: self.nodes.pod("openefs-0") is not old, "the pod starts again")
+        self.release.await_storage()
+        wait_for(lambda: "value=coldBucket" in self.nodes.pod("openefs-0").log("agent"), "the agent has judged the values")
+        self.assertNotIn("are now stored in", self.nodes.pod("openefs-0").log("agent"))
+
+    def test_values_are_applied_once(self):
+        self.restart_sets_nothing()
+        self.replace_keys("nobody")
+        self.assertIn("the key for reading", self.await_status("`coldBucket` is not in effect"))
+        self.replace_keys("reader")
+        self.await_healthy()
+        self.terminal.type(UPGRADE + "--reuse-values --set coldBucket.url=s3://cold/other")
+        self.await_status("set coldBucket.drain=true first")
+        self.terminal.type("helm rollback openefs -n openefs")
+        self.await_healthy()
+        checked("wrong keys and another prefix are refused")
+
+        self.openefs("cluster bucket drain --yes")
+        self.restart_sets_nothing()
+        self.await_status("raise coldBucket.revision")
+        self.terminal.type(UPGRADE + "--reuse-values --set coldBucket.revision=1")
+        self.await_bucket()
+        checked("a restart does not undo a drain by command")
+
+        self.terminal.type(UPGRADE + "--reuse-values --set coldBucket.url=")
+        self.restart_sets_nothing()
+        self.assertEqual(self.status()["bucket"]["url"], "s3://cold/prod")
+        self.paste("Draining the bucket")
+        self.await_no_bucket()
+        self.terminal.type(UPGRADE + "--reuse-values --set coldBucket.url=s3://cold/prod --set coldBucket.drain=false")
+        self.await_bucket()
+        checked("cleared values keep the bucket, and it can be drained and used again")
+
+        self.terminal.type("kubectl -n openefs create secret generic openefs-bucket-key --from-file credentials=cold-credentials")
+        endpoint, _, ca = self.names["https://s3.example.com"].replace("coldBucket", "backups").partition(" ")
+        self.terminal.type(UPGRADE + f"--reuse-values --set backups.store=s3://cold/backups --set backups.endpoint={endpoint}")
+        self.assertIn("certificate", self.await_status("`backups` is not in effect: store: "))
+        self.terminal.type(UPGRADE + "--reuse-values " + ca)
+        wait_for(lambda: "s3://cold/backups" in self.openefs("backup stores"), "the store is set")
+        self.await_bucket()
+        checked("backups have their own settings")
+
+    def test_a_volume_outgrows_its_disk_and_returns(self):
+        self.start_writer()
+        self.paste("Cold data in a bucket", 1, self.names)
+        self.assertIn("1100+0 records out", client().shell("dd if=/dev/zero of=large bs=1M count=1100 oflag=direct"))
+        self.check("more is written than the disk holds")
+        self.assertIn("DOWNLOADS", self.paste("Draining the bucket"))
+        self.await_status("have room for")
+        self.paste("A volume or disk is full", names={"1Ti": "3Gi"})
+        wait_for(lambda: (self.status().get("bucket") or {"draining": True})["draining"], "the drain begins")
+        self.restart_sets_nothing()
+        self.await_no_bucket()
+        self.restart_sets_nothing()
+        self.check("the bucket is drained, and stays so")
+        self.assertIsNone(self.status()["bucket"])
+        self.assertEqual(client().shell("dd if=large bs=1M iflag=direct status=none | cmp -n 1100M - /dev/zero"), "")
+
+
 if __name__ == "__main__":
+    ports.avoid_other_namespaces()
     unittest.main()

@@ -46,6 +46,21 @@ backups:
   secretName: ""             # with the key `credentials`; default: NAME-bucket-key
   recoveryKeySecretName: ""  # with the key `recovery-key`; default: NAME-recovery-key
 
+# Keep the storage classes IA and Archive in an S3 bucket. Removing these values leaves the bucket in use.
+coldBucket:
+  url: ""              # s3://BUCKET[/PREFIX]
+  endpoint: ""         # this and the next four: as for `backups`
+  region: ""
+  addressing: ""
+  ca: ""
+  credentials: secret
+  secretName: ""       # with the key `credentials`; default: NAME-cold-bucket-key
+  readProfile: ""      # a profile in that Secret with a read-only key for the front-ends; default: the same key
+  iaClass: ""          # S3 storage class, such as STANDARD_IA; default: the bucket's
+  archiveClass: ""     # such as GLACIER_IR; default: as iaClass
+  revision: 0          # raise it to check and set the bucket again
+  drain: false         # download all cold data to the disks, and stop using the bucket
+
 region: us-east-1  # as clients of the API name it
 
 api:

@@ -358,6 +358,21 @@ constexpr VerdictCase kVerdictCases[] = {
      [](Scene& s) {
        for (const int id : {1, 2}) s.Data(id).set_full(true);
      }},
+    {"Writers may wait", "degraded, safe", "cluster status",
+     [](Scene& s) {
+       s.state.mutable_map()->mutable_bucket();
+       s.Data(1).set_low_space(true);
+     }},
+    {"full disk", "degraded, safe", "cluster status",
+     [](Scene& s) {
+       s.state.mutable_map()->mutable_bucket();
+       for (const int id : {1, 2}) s.Data(id).set_full(true);
+     }},
+    {"accepts no writes", "unavailable, safe", "token create",
+     [](Scene& s) {
+       s.state.mutable_map()->mutable_bucket()->add_full_zones("");
+       for (const int id : {1, 2}) s.Data(id).set_full(true);
+     }},
     {"One Zone data in az-1", "healthy, safe", "", [](Scene& s) { s.AddOneZonePool(); }},
     {"One Zone pool", "unavailable, unreadable", "start openefs.target",
      [](Scene& s) { s.AddOneZonePool().StopData(4).StopData(5); }},
@@ -427,7 +442,7 @@ TEST_CASE("status: a pod names each value that is not in effect, and sets its bu
   HelmRelease& release = scene.release.emplace();
   release.name = "efs";
   release.own_namespace = "storage";
-  release.backup_problem = "backups: store: no answer\ncoldBucket: cannot list objects: denied\n";
+  release.backup_problem = "backups: store: no answer\ncoldBucket: cannot list objects: denied.\n";
   const ClusterVerdict verdict = JudgeCluster(scene);
   CHECK(verdict.health == Health::kDegraded);
   CHECK(verdict.findings.at(0).text ==

@@ -79,6 +79,10 @@ have, so templates must not rely on their defaults in values.yaml.
 {{ (.Values.backups).secretName | default (print (include "openefs.name" .) "-bucket-key") }}
 {{- end }}
 
+{{- define "openefs.coldBucketKeySecret" -}}
+{{ (.Values.coldBucket).secretName | default (print (include "openefs.name" .) "-cold-bucket-key") }}
+{{- end }}
+
 {{- define "openefs.rootKeySecret" -}}
 {{ .Values.rootKey.secretName | default (print (include "openefs.name" .) "-root-key") }}
 {{- end }}

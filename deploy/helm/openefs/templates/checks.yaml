@@ -24,11 +24,36 @@
 {{- if and .attach (eq (trimSuffix "/" .attach) (.store | default "" | trimSuffix "/")) }}
 {{- fail "backups.store: an attached store is read-only, so new backups need another location" }}
 {{- end }}
-{{- if and .ca (not (contains "-----BEGIN CERTIFICATE-----" .ca)) }}
-{{- fail "backups.ca: must hold PEM certificates. Pass it with --set-file" }}
-{{- end }}
 {{- if and (or .store .attach) $.Values.external.api }}
 {{- fail "backups: an external cluster has its own store, from `openefs backup set-store`" }}
+{{- end }}
+{{- end }}
+
+{{- range $value := list "backups" "coldBucket" }}
+{{- $ca := (index $.Values $value).ca }}
+{{- if and $ca (not (contains "-----BEGIN CERTIFICATE-----" $ca)) }}
+{{- fail (print $value ".ca: must hold PEM certificates. Pass it with --set-file") }}
+{{- end }}
+{{- end }}
+
+{{- with .Values.coldBucket }}
+{{- if and (or .url .drain) $.Values.external.api }}
+{{- fail "coldBucket: an external cluster has its own bucket, from `openefs cluster bucket set`" }}
+{{- end }}
+{{- range $key, $class := pick . "iaClass" "archiveClass" }}
+{{- if has $class (list "GLACIER" "DEEP_ARCHIVE") }}
+{{- fail (print "coldBucket." $key ": objects in " $class " cannot be read without a restore. Choose a class such as GLACIER_IR") }}
+{{- end }}
+{{- end }}
+{{- $backups := $.Values.backups | default dict }}
+{{- if and .url (eq (.endpoint | default "" | trimSuffix "/") ($backups.endpoint | default "" | trimSuffix "/")) }}
+{{- $own := print (trimSuffix "/" .url) "/" }}
+{{- range list $backups.store $backups.attach | compact }}
+{{- $other := print (trimSuffix "/" .) "/" }}
+{{- if or (hasPrefix $own $other) (hasPrefix $other $own) }}
+{{- fail (print "coldBucket.url: overlaps the backup store " . ". Choose another bucket or prefix") }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 

@@ -1,6 +1,6 @@
 {{- /* Keys and volumes must outlive the release, and a template would make new keys whenever it is rendered. */}}
 {{- define "openefs.setUpRules" }}
-{{- $secrets := list (include "openefs.rootKeySecret" .) (include "openefs.csiSecret" (list . "controller")) (include "openefs.csiSecret" (list . "node")) (include "openefs.recoveryKeySecret" .) (include "openefs.bucketKeySecret" .) }}
+{{- $secrets := list (include "openefs.rootKeySecret" .) (include "openefs.csiSecret" (list . "controller")) (include "openefs.csiSecret" (list . "node")) (include "openefs.recoveryKeySecret" .) (include "openefs.bucketKeySecret" .) (include "openefs.coldBucketKeySecret" .) }}
 - {apiGroups: [""], resources: [secrets, configmaps], verbs: [create]}
 - {apiGroups: [""], resources: [secrets], resourceNames: {{ toJson $secrets }}, verbs: [get]}
 - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ include "openefs.name" . }}-cluster], verbs: [get, update]}
@@ -54,6 +54,12 @@ nodeAffinity:
 {{- if and (contains "s3://" (print .store .attach)) (ne (.credentials | default "secret") "role") }}
 {{- $args = append $args (print "--bucket-key-secret=" (include "openefs.bucketKeySecret" $)) }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{- with .Values.coldBucket }}
+{{- if and .url (not .drain) (or .readProfile (ne (.credentials | default "secret") "role")) }}
+{{- $args = append $args (print "--bucket-key-secret=" (include "openefs.coldBucketKeySecret" $)) }}
 {{- end }}
 {{- end }}
 

@@ -26,9 +26,11 @@ data:
   nodes-are-permanent: {{ .Values.nodesArePermanent | default false | quote }}
   index-disk: {{ quote .Values.indexDisk }}
   {{- end }}
-  backups.json: {{ toJson .Values.backups | quote }}
-  {{- with (.Values.backups).ca }}
-  backups-ca.pem: {{ quote . }}
+  {{- range $value := list "backups" "coldBucket" }}
+  {{ $value }}.json: {{ index $.Values $value | toJson | quote }}
+  {{- with (index $.Values $value).ca }}
+  {{ $value }}-ca.pem: {{ quote . }}
+  {{- end }}
   {{- end }}
   {{- with .Values.stopMetadataOf }}
   {{ . }}.stop-metadata: ""

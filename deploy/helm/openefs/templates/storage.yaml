@@ -216,6 +216,7 @@ spec:
             - {name: openefs-cluster, mountPath: /run/openefs/cluster, readOnly: true}
             - {name: openefs-recovery-key, mountPath: /run/openefs/recovery-key, readOnly: true}
             - {name: openefs-bucket-key, mountPath: /run/openefs/bucket-key, readOnly: true}
+            - {name: openefs-cold-bucket-key, mountPath: /run/openefs/cold-bucket-key, readOnly: true}
             {{- include "openefs.tokenMount" . | nindent 12 }}
             - {name: tmp, mountPath: /tmp}
             {{- range $keys }}
@@ -230,6 +231,7 @@ spec:
         - {name: openefs-cluster, configMap: {name: {{ $name }}-cluster, optional: true}}
         - {name: openefs-recovery-key, secret: {secretName: {{ include "openefs.recoveryKeySecret" . | quote }}, defaultMode: 288, optional: true}}
         - {name: openefs-bucket-key, secret: {secretName: {{ include "openefs.bucketKeySecret" . | quote }}, defaultMode: 288, optional: true}}
+        - {name: openefs-cold-bucket-key, secret: {secretName: {{ include "openefs.coldBucketKeySecret" . | quote }}, defaultMode: 288, optional: true}}
         {{- include "openefs.tokenVolume" . | nindent 8 }}
         {{- range $keys }}
         - {name: csi-{{ . }}, secret: {secretName: {{ include "openefs.csiSecret" (list $ .) | quote }}, defaultMode: 288}}
