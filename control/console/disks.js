@@ -1,5 +1,5 @@
-// How much file data still fits, and each disk with its fill and its next step.
-import { bytes } from './format.js';
+// How much file data still fits, what the bucket costs, and each disk with its fill and its next step.
+import { bytes, count, day, printable, several } from './format.js';
 import { Section, State, Table } from './parts.js';
 import { html } from './vendor/preact.js';
 
@@ -43,7 +43,36 @@ function Space({ pool, available_bytes: free, total_bytes: total, fills_first: d
   </p>`;
 }
 
-export function Disks({ status: { capacity, disks = [], progress, usable_space: spaces = [] } }) {
+const REQUEST_KINDS = ['get', 'put', 'list', 'delete'];
+
+function Bucket({ bucket }) {
+  const requests = REQUEST_KINDS.map((kind) => `${count(bucket.requests[kind])} ${kind.toUpperCase()}`);
+  const troubles = [
+    !bucket.usable && ['bad', 'Requests to the bucket fail'],
+    bucket.damaged_objects > 0 && ['bad', `At least ${several(bucket.damaged_objects, 'object')} missing or changed`],
+    !bucket.deletes_objects && ['busy', 'Unused objects are not deleted'],
+  ].filter(Boolean);
+  // The control nodes count what is left only some seconds after the drain has begun.
+  const left = bucket.drain_left_bytes > 0 ? `: ${bytes(bucket.drain_left_bytes)} left` : '';
+  return html`
+    <${Section} title="Bucket">
+      <div class="panel prose">
+        <p>
+          <strong>${bytes(bucket.stored_bytes)}</strong> in <code>${printable(bucket.url)}</code> at
+          ${' '}${printable(bucket.endpoint)}, of which ${bytes(bucket.unused_bytes)} await deletion.
+        </p>
+        <p>
+          Since ${day(bucket.since_ms / 1000)}: ${bytes(bucket.downloaded_bytes)} downloaded,
+          ${' '}${bytes(bucket.uploaded_bytes)} uploaded; ${requests.join(', ')}
+        </p>
+        ${bucket.draining && html`<p><${State} tone="busy">Draining to the disks${left}<//></p>`}
+        ${troubles.map(([tone, words]) => html`<p><${State} tone=${tone}>${words}<//></p>`)}
+      </div>
+    <//>
+  `;
+}
+
+export function Disks({ status: { bucket, capacity, disks = [], progress, usable_space: spaces = [] } }) {
   const [used, free] = [bytes(capacity.used_bytes), bytes(capacity.free_bytes)];
   return html`
     <${Section} title="Storage">
@@ -53,6 +82,7 @@ export function Disks({ status: { capacity, disks = [], progress, usable_space: 
         ${progress.map((line) => html`<p>${line}</p>`)}
       </div>
     <//>
+    ${bucket && html`<${Bucket} bucket=${bucket} />`}
     <${Section} title="Disks">
       <div class="whole-words">
         <${Table} columns=${COLUMNS} rows=${disks} keyOf=${(disk) => `${disk.role}/${disk.id}`} empty="None." />

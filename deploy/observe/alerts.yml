@@ -96,6 +96,23 @@ groups:
           summary: "A backup store is unusable or has another writer"
           what_to_do: "Run openefs cluster status: it names the cause and the next command"
 
+      # The verdict calls these two degraded, which is only a ticket, but readers of cold files wait or get EIO.
+      - alert: OpenefsBucketFails
+        expr: max(openefs_bucket_problems) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "Requests to the bucket fail: readers of cold files may wait, and the disks may fill"
+          what_to_do: "Run openefs cluster status: it names the cause and the next command"
+
+      - alert: OpenefsBucketDamaged
+        expr: max(openefs_bucket_damaged_objects) > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The bucket has lost or changed at least {{ $value }} objects that files use"
+          what_to_do: "openefs fsck --data names the files (docs/operators/bucket.md, Outages and damage)"
+
       - alert: OpenefsHealthUnknown
         expr: absent(openefs_cluster_health)
         for: 5m

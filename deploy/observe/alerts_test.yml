@@ -110,6 +110,32 @@ tests:
               summary: "Backups of 2 file systems have made no progress for an hour"
               what_to_do: "Run openefs cluster status or openefs backup jobs: they name the cause"
 
+  - name: the bucket fails briefly and then for long, and loses objects
+    interval: 1m
+    input_series:
+      - {series: 'openefs_bucket_problems{instance="c1"}', values: '0 1x2 0x5 3x19'}
+      - {series: 'openefs_bucket_problems{instance="c2"}', values: '0 1x2 0x5 3x19'}
+      - {series: 'openefs_bucket_damaged_objects{instance="c1"}', values: '0x9 2x19'}
+      - {series: 'openefs_bucket_damaged_objects{instance="c2"}', values: '0x9 2x19'}
+    alert_rule_test:
+      - {alertname: OpenefsBucketFails, eval_time: 3m, exp_alerts: []}
+      - {alertname: OpenefsBucketFails, eval_time: 12m, exp_alerts: []}
+      - eval_time: 16m
+        alertname: OpenefsBucketFails
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "Requests to the bucket fail: readers of cold files may wait, and the disks may fill"
+              what_to_do: "Run openefs cluster status: it names the cause and the next command"
+      - {alertname: OpenefsBucketDamaged, eval_time: 9m, exp_alerts: []}
+      - eval_time: 12m
+        alertname: OpenefsBucketDamaged
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "The bucket has lost or changed at least 2 objects that files use"
+              what_to_do: "openefs fsck --data names the files (docs/operators/bucket.md, Outages and damage)"
+
   - name: a limit is nearly reached
     interval: 15s
     input_series:

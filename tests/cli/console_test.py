@@ -565,6 +565,30 @@ class ConsoleTest(unittest.TestCase):
         self.see("127.0.0.1", "td")
         self.assert_quiet()
 
+    def test_a_bucket_is_shown_only_if_there_is_one(self):
+        """A bucket needs an S3 server, so it is put into the server's answer on its way to the page."""
+        self.sign_in()
+        self.see("File systems", "h1")
+        self.browser.find_element(By.PARTIAL_LINK_TEXT, "Cluster").click()
+        self.see("fills first", "[aria-label='Storage']")
+        self.assertEqual(self.browser.find_elements(By.CSS_SELECTOR, "[aria-label='Bucket']"), [])
+        bucket = {"url": "s3://cold/<i>prod</i>", "endpoint": "https://s3\u202e.test", "usable": True, "stored_bytes": 3 << 30,
+                  "unused_bytes": 5 << 20, "listed_ms": 0, "damaged_objects": 0, "deletes_objects": True, "since_ms": 1_781_524_800_000,
+                  "requests": {"get": 1234, "put": 56, "list": 7, "delete": 8}, "downloaded_bytes": 2 << 20, "uploaded_bytes": 4 << 30,
+                  "draining": False, "drain_left_bytes": 0}
+        self.browser.execute_script(REPLACE_NUMBERS)
+        self.browser.execute_script("numbers = arguments[0]", {"bucket": bucket})
+        self.see("3.0 GiB in s3://cold/<i>prod</i> at https://s3\\u202e.test, of which 5.0 MiB await deletion.", "[aria-label='Bucket']")
+        self.see("2026: 2.0 MiB downloaded, 4.0 GiB uploaded; 1,234 GET, 56 PUT, 7 LIST, 8 DELETE", "[aria-label='Bucket']")
+        self.assertEqual(self.browser.find_elements(By.CSS_SELECTOR, "[aria-label='Bucket'] :is(i, .state)"), [])
+        bucket |= {"usable": False, "damaged_objects": 2, "deletes_objects": False, "draining": True, "drain_left_bytes": 1 << 30}
+        self.browser.execute_script("numbers = arguments[0]", {"bucket": bucket})
+        for text in "Draining to the disks: 1.0 GiB left", "Requests to the bucket fail", "2 objects missing", "are not deleted":
+            self.see(text, "[aria-label='Bucket']")
+        self.browser.execute_script("numbers = {}")
+        self.gone("await deletion")
+        self.assert_quiet()
+
     def test_wrong_keys_are_told_apart(self):
         identity, _ = self.key
         self.sign_in((identity, "wrong"))
