@@ -12,7 +12,7 @@ namespace {
 
 constexpr size_t kMaxConfigBytes = 4'096;
 // Bytes may be damaged on their way, and an object that is read as such fails a program.
-constexpr int kReadsBeforeLoss = 3;
+constexpr int kReadsBeforeLoss = 5;
 
 absl::StatusOr<std::unique_ptr<ObjectStore>> ConnectWithClass(const pb::BucketAccess& access,
                                                               const BucketOptions& options,

@@ -69,7 +69,7 @@ TEST_CASE("bucket: an object is lost only if the right bucket says so again and 
   SECTION("it is missing") { objects.erase(name); }
   SECTION("it is changed") { objects.at(name)[100'000] ^= 1; }
   SECTION("it is damaged on its way") {
-    stored.bucket.corrupt_gets = 2;
+    stored.bucket.corrupt_gets = 4;
     expected = absl::StatusCode::kOk;
   }
   SECTION("the bucket is empty") {
