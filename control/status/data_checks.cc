@@ -24,6 +24,16 @@ std::string PoolTitle(const Pool& pool) {
   return absl::StrCat(pool.zone.empty() ? "Pool " : "One Zone pool ", pool.Name());
 }
 
+// Whether the pool is short of space, and files are leaving it.
+bool AwaitsBucket(const pb::ClusterMap& map, const Pool& pool) {
+  return BucketMakesRoom(map, pool.zone) && !CheckHeadroom(map, pool).ok();
+}
+
+Remedy AwaitRoom() {
+  return {"openefs cluster status",
+          "in a few minutes: space returns once files have moved to the bucket"};
+}
+
 }  // namespace
 
 void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
@@ -56,7 +66,8 @@ void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
     Degrade(who + " has a full index disk.",
             {"df -h", where + "; free space on the disk of its index_dir"});
   } else if (node.full()) {
-    Degrade(who + " has a full disk.", AddDataDisk(node.az()));
+    Degrade(who + " has a full disk.",
+            AwaitsBucket(map_, Pool()) ? AwaitRoom() : AddDataDisk(node.az()));
   }
   if (node.status() == pb::NODE_UP && !seen_.data_nodes.contains(id)) {
     Add(Health::kDegraded, DataSafety::kUnknown, who + " does not answer this host.",
@@ -72,9 +83,11 @@ Remedy HealthChecks::AddDataDisk(const std::string& zone) const {
 }
 
 void HealthChecks::AdviseOnFillingDisks() {
+  const bool awaits_bucket = AwaitsBucket(map_, Pool());
   constexpr int kMostNamedDisks = 8;  // disks fill together, and the table has all
   for (int named = 0; const ClusterDisk& disk : VolumesOf(seen_)) {
     if (disk.used_percent < kFillingPercent || disk.used_percent == 100) continue;
+    if (awaits_bucket && disk.node.first == Role::kDataNode) continue;
     if (named++ == kMostNamedDisks) return;
     Advise(absl::StrCat("Disk ", disk.Name(), " is ", *disk.used_percent, "% full."),
            disk.node.first == Role::kDataNode
@@ -127,9 +140,10 @@ void HealthChecks::CheckWritablePools() {
   for (const Pool& pool : pools) {
     if (seen_.unused_zones.contains(pool.zone)) continue;
     if (UsesBucket(map_) && pool.storage_class != StorageClass::kStandard) continue;
-    if (!CheckHeadroom(map_, pool).ok() && BucketMakesRoom(map_, pool.zone)) {
-      Add(placement.TakesAnywhere(pool) ? Health::kHealthy : Health::kDegraded, DataSafety::kSafe,
-          PoolTitle(pool) + " is low on space. Writers may wait while files move to the bucket.");
+    if (AwaitsBucket(map_, pool)) {
+      Degrade(
+          PoolTitle(pool) + " is low on space. Writers may wait while files move to the bucket.",
+          AwaitRoom());
       continue;
     }
     if (!CheckHeadroom(map_, pool).ok()) {

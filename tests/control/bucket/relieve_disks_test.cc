@@ -25,6 +25,7 @@ struct ShortOfSpace : World {
       group.set_code(pb::RS_1_2);
       for (const NodeId id : {1, 2, 3}) group.add_node_ids(id);
       map.mutable_data_nodes(0)->set_low_space(used_mib >= 19);
+      map.mutable_data_nodes(0)->set_full(is_full);
     };
   }
 
@@ -61,6 +62,7 @@ struct ShortOfSpace : World {
 
   bucket_test::TestBucket bucket;
   uint64_t used_mib = 0;
+  bool is_full = false;
   const std::unique_ptr<Job> job =
       MakeRelieveDisksJob([this](JobContext&) { return [this] { return Statuses(); }; });
 };
@@ -109,6 +111,17 @@ TEST_CASE("early moves: writers hear of full disks only when nothing is left to 
   CHECK(world.IsCalledFull() == !has_large_file);
   world.Relieve(10);
   CHECK_FALSE(world.IsCalledFull());
+}
+
+TEST_CASE("early moves: they go on while a disk that is no longer low on space stays full") {
+  ShortOfSpace world;
+  const bool has_large_file = GENERATE(false, true);
+  world.Make(std::string(has_large_file ? kMib : 1'000, 'f'));
+  world.is_full = true;
+  CHECK(world.Relieve(10) == (has_large_file ? 1 : 0));
+  world.on.clock.AdvanceMs(200'000);
+  world.Relieve(10);
+  CHECK(world.IsCalledFull() == !has_large_file);
 }
 
 TEST_CASE("early moves: without a policy nothing moves, and writers do not wait") {
