@@ -15,6 +15,7 @@ import sys
 import tempfile
 import time
 
+from bucket import install_server
 from checks import CHECKS, SPACE_CHECKS, space_ratio
 from cluster import Cluster
 from faults import FAULTS
@@ -199,7 +200,7 @@ def main():
         parser.error(options.openefs + " is not a program")
     if INNER in os.environ:
         return age(options, pathlib.Path(os.environ[INNER]))
-    return run_in_namespaces(options)
+    return install_server() or run_in_namespaces(options)
 
 
 if __name__ == "__main__":

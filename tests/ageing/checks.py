@@ -1,6 +1,7 @@
 """What must hold after the faults. The checks run in this order, and the last ones delete the files."""
 
 import collections
+import re
 import time
 
 from cluster import CODE_EXPANSION, CONTROL_NODES, DATA_DISK_BYTES, DATA_NODES, METADATA_NODES, MIB
@@ -72,6 +73,20 @@ def data_is_complete(run, _):
         run.say("fsck --data: " + "; ".join((result.stdout + result.stderr).splitlines()))
         return result.returncode == FSCK_CLEAN
     run.wait_for(check, "fsck --data is clean")
+
+
+def objects_are_intact(run, _):
+    result = run.cluster.admin("fsck", "--data", "--download")
+    run.say("fsck --data --download: " + "; ".join((result.stdout + result.stderr).splitlines()))
+    assert result.returncode == FSCK_CLEAN
+    assert re.search(r"^bucket: [1-9][\d,]* objects? in use .*, 0 missing or changed;", result.stdout, re.M)
+
+
+def bucket_is_drained(run, _):
+    """The next check moves the control nodes' clocks by hours, and S3 refuses such signatures."""
+    result = run.cluster.admin("cluster", "bucket", "drain", "--yes")
+    assert result.returncode == 0, result.stdout + result.stderr
+    assert run.wait_for(run.cluster.status, "the cluster serves")["bucket"] is None
 
 
 def orphans_are_deleted(run, _):
@@ -152,6 +167,7 @@ def no_invariant_was_violated(run, _):
     assert not nodes, f"see the logs of {nodes}"
 
 
-CHECKS = [every_operation_ran, files_are_intact, metadata_is_consistent, data_is_complete, no_invariant_was_violated]
-SPACE_CHECKS = [orphans_are_deleted, space_is_within_target, deleting_frees_space, slow_log_is_compact,
+CHECKS = [every_operation_ran, files_are_intact, metadata_is_consistent, data_is_complete, objects_are_intact,
+          no_invariant_was_violated]
+SPACE_CHECKS = [bucket_is_drained, orphans_are_deleted, space_is_within_target, deleting_frees_space, slow_log_is_compact,
                 sliding_writes_are_compact, metadata_is_consistent, no_invariant_was_violated]

@@ -10,6 +10,7 @@ import shutil
 import subprocess
 
 import preload
+from bucket import set_bucket
 from disks import Disk, Injector
 
 SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "deploy/local/cluster"
@@ -65,6 +66,7 @@ class Cluster:
             assert ctypes.CDLL(None).setns(hub.fileno(), 0) == 0
         self.reset_ballast()
         self.file_system = self.must("fs", "list")[0]["FileSystemId"]
+        self.bucket = set_bucket(self)
 
     def set_clock(self, seconds_ago):
         self.clock[0] = seconds_ago

@@ -260,6 +260,22 @@ def lost_metadata_disk(run, node):
             run.cluster.script("replace", node)
 
 
+@contextlib.contextmanager
+def lost_bucket(state, run, _):
+    """The tenants may wait. The other clients have no cold files, and must go on."""
+    def status_says(usable):
+        status = run.cluster.status()
+        return status is not None and status["bucket"]["usable"] == usable
+    run.wait_for(lambda: status_says(usable=True), "the bucket is usable")
+    run.cluster.bucket.state = state
+    try:
+        run.wait_for(lambda: status_says(usable=False), "status reports the bucket")
+        yield
+    finally:
+        run.cluster.bucket.state = "up"
+    run.wait_for(lambda: status_says(usable=True), "the bucket is usable again")
+
+
 @dataclasses.dataclass(frozen=True)
 class Fault:
     inject: typing.Callable
@@ -297,4 +313,6 @@ FAULTS = {
     "kill-front-end": Fault(restarted, one_of(FRONT_ENDS)),
     "kill-all": Fault(restarted, one_of(["all"])),
     "late-addresses": Fault(late_addresses, data_node),
+    "bucket-down": Fault(functools.partial(lost_bucket, "down"), one_of(["bucket"])),
+    "bucket-hung": Fault(functools.partial(lost_bucket, "hung"), one_of(["bucket"])),
 }

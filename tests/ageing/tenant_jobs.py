@@ -89,4 +89,4 @@ class TenantJobs:
         """Begins a rotation if the last one has ended."""
         rotation = self.rotation()
         return (rotation is not None and "in progress" not in rotation and self.done["rotate_key"] < MAX_ROTATIONS
-                and self.succeeds("fs", "update", self.id, "--new-data-key"))
+                and self.succeeds("fs", "update", self.id, "--new-data-key", "--yes"))

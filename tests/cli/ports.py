@@ -1,6 +1,7 @@
 """TCP ports for programs that a test starts."""
 
 import pathlib
+import random
 import socket
 
 # A port that `bind` to port 0 has found is not safe: before the program listens there, the kernel may give it to
@@ -9,6 +10,11 @@ FIRST_EPHEMERAL, LAST_EPHEMERAL = map(int, pathlib.Path("/proc/sys/net/ipv4/ip_l
 CANDIDATES = [port for port in range(23000, 65536) if not FIRST_EPHEMERAL <= port <= LAST_EPHEMERAL]
 
 _claims = []
+
+
+def avoid_other_namespaces():
+    """Claims end at a network namespace, but SeaweedFS also names sockets in /tmp after its ports."""
+    CANDIDATES[:] = random.sample(CANDIDATES[len(CANDIDATES) // 2:], len(CANDIDATES) // 4)
 
 
 def free_port():
