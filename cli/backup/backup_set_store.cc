@@ -18,6 +18,8 @@
 #include "common/paths.h"
 #include "common/return_if_error.h"
 #include "control/backup/store_prober.h"
+#include "control/bucket/bucket_records.h"
+#include "control/records/system_client.h"
 #include "control/status/phrases.h"
 
 namespace openefs::cli {
@@ -41,6 +43,15 @@ absl::Status CheckKeyLeavesPod(const std::string& key_file) {
   return absl::OkStatus();
 }
 
+absl::Status CheckApartFromColdData(const StoreCluster& cluster, const pb::StoreLocation& store) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto state, control::GetClusterState(*cluster.connection.client));
+  if (!state.map().has_bucket()) return absl::OkStatus();
+  metadata::RecordStore records(cluster.connection.client.get());
+  OPENEFS_ASSIGN_OR_RETURN(const auto report,
+                           control::ReadBucketReport(records, state.map().bucket(), 0));
+  return CheckApart(report.bucket.location(), store);
+}
+
 absl::Status RunSetStore(const SetStoreOptions& options) {
   OPENEFS_RETURN_IF_ERROR(CheckKeyLeavesPod(options.store.recovery_key_file));
   const absl::StatusOr<control::StoreAccess> access = PermanentStoreAccess(options.store);
@@ -54,6 +65,7 @@ absl::Status RunSetStore(const SetStoreOptions& options) {
   if (!cluster.ok()) return cluster.status();
   if (is_directory) OPENEFS_RETURN_IF_ERROR(PrepareStoreDirectory(url, options.location.config));
   metadata::RecordStore records(cluster->connection.client.get());
+  OPENEFS_RETURN_IF_ERROR(CheckApartFromColdData(*cluster, access->location));
   control::StoreTrialResult trial;
   const auto try_everywhere = [&](const pb::BackupStore& store) -> absl::Status {
     const auto tried = control::TryStoreOnControlNodes(*cluster->connection.client,

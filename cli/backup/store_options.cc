@@ -153,6 +153,19 @@ absl::StatusOr<control::StoreAccess> PermanentStoreAccess(const BackupStoreOptio
   return access;
 }
 
+absl::Status CheckApart(const pb::StoreLocation& cold_data, const pb::StoreLocation& backups) {
+  const auto prefix_of = [](const pb::StoreLocation& store) {
+    return absl::StrCat(store.endpoint(), " ", store.url(), store.url().ends_with('/') ? "" : "/");
+  };
+  if (!prefix_of(cold_data).starts_with(prefix_of(backups)) &&
+      !prefix_of(backups).starts_with(prefix_of(cold_data))) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError("the cold data in " + cold_data.url() +
+                                       " overlaps the backup store " + backups.url() +
+                                       ": choose another bucket or prefix");
+}
+
 absl::StatusOr<control::UnlockedStore> UnlockStore(const BackupStoreOptions& options) {
   const absl::StatusOr<control::StoreAccess> access = StoreAccessOf(options);
   if (!access.ok()) return access.status();

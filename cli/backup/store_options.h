@@ -38,6 +38,9 @@ absl::StatusOr<control::StoreAccess> StoreAccessOf(const BackupStoreOptions& opt
 // For a store that the cluster will remember. Refuses credentials that expire.
 absl::StatusOr<control::StoreAccess> PermanentStoreAccess(const BackupStoreOptions& options);
 
+// FAILED_PRECONDITION: whoever deletes the prefix of one would delete objects of the other.
+absl::Status CheckApart(const pb::StoreLocation& cold_data, const pb::StoreLocation& backups);
+
 // For this process only.
 absl::StatusOr<control::UnlockedStore> UnlockStore(const BackupStoreOptions& options);
 

@@ -43,9 +43,9 @@ struct BucketSetOptions {
   ClusterLocation location;
   BackupStoreOptions store;  // without a recovery key
   std::string read_profile;
-  std::string read_credentials_file;
   std::string ia_class;
   std::string archive_class;
+  bool accept_lost_objects = false;
 };
 absl::Status RunBucketSet(const BucketSetOptions& options);
 

@@ -32,38 +32,21 @@ absl::StatusOr<control::BucketSettings> SettingsOfBucket(const BucketSetOptions&
   if (!options.store.url.starts_with(control::kS3Scheme))
     return absl::InvalidArgumentError("a bucket is named as s3://BUCKET[/PREFIX]");
   OPENEFS_ASSIGN_OR_RETURN(const control::StoreAccess writer, PermanentStoreAccess(options.store));
-  control::BucketSettings settings{{}, KeyOfAccess(writer), KeyOfAccess(writer)};
+  control::BucketSettings settings{
+      {}, KeyOfAccess(writer), KeyOfAccess(writer), options.accept_lost_objects};
   *settings.bucket.mutable_location() = writer.location;
   std::string& url = *settings.bucket.mutable_location()->mutable_url();
   url.erase(url.find_last_not_of('/') + 1);
   settings.bucket.set_ia_class(options.ia_class);
   settings.bucket.set_archive_class(options.archive_class.empty() ? options.ia_class
                                                                   : options.archive_class);
-  if (options.read_profile.empty() && options.read_credentials_file.empty()) return settings;
+  if (options.read_profile.empty()) return settings;
   BackupStoreOptions reading = options.store;
   reading.machine_role = false;
   reading.profile = options.read_profile;
-  if (!options.read_credentials_file.empty())
-    reading.credentials_file = options.read_credentials_file;
   OPENEFS_ASSIGN_OR_RETURN(const control::StoreAccess reader, PermanentStoreAccess(reading));
   settings.reader = KeyOfAccess(reader);
   return settings;
-}
-
-// Whoever deletes one of the two prefixes would delete the other too.
-absl::Status CheckApartFromBackups(const std::vector<pb::BackupStore>& stores,
-                                   const pb::StoreLocation& bucket) {
-  const std::string own = bucket.url() + "/";
-  for (const pb::BackupStore& store : stores) {
-    const std::string& url = store.location().url();
-    const std::string other = url.ends_with('/') ? url : url + "/";
-    if (store.location().endpoint() == bucket.endpoint() &&
-        (own.starts_with(other) || other.starts_with(own))) {
-      return absl::FailedPreconditionError(bucket.url() + " overlaps the backup store " + url +
-                                           ": choose another bucket or prefix");
-    }
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace
@@ -80,8 +63,8 @@ absl::Status RunBucketSet(const BucketSetOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(const RootKeyPtr root_key,
                            FindRootKey(options.location, command->records()));
   OPENEFS_ASSIGN_OR_RETURN(const auto stores, control::ListBackupStores(command->records()));
-  if (!command->map().has_bucket())
-    OPENEFS_RETURN_IF_ERROR(CheckApartFromBackups(stores, settings.bucket.location()));
+  for (const pb::BackupStore& store : stores)
+    OPENEFS_RETURN_IF_ERROR(CheckApart(settings.bucket.location(), store.location()));
   OPENEFS_ASSIGN_OR_RETURN(const std::vector<std::string> unchecked,
                            control::SetBucket(command->context(), root_key.get(), settings));
   SafePrintf("IA and Archive are now stored in %s\n", settings.bucket.location().url());
@@ -115,6 +98,8 @@ void AddBucketSetCommand(CLI::App& bucket, int* exit_code) {
                       "bucket's)");
   command->add_option("--archive-class", options->archive_class,
                       "The same for Archive, such as GLACIER_IR (default: as IA)");
+  command->add_flag("--accept-lost-objects", options->accept_lost_objects,
+                    "Go on with a bucket that was emptied. Files whose objects are gone give EIO");
   AddClusterLocationOptions(*command, &options->location);
   command->callback([options, exit_code] {
     const absl::Status status = RunBucketSet(*options);

@@ -98,29 +98,36 @@ absl::Status CheckHasAllObjects(JobContext& context, const Bucket& bucket, const
     if (!stretch.has_value()) return absl::OkStatus();
     if (stretch->damaged.empty()) continue;
     return absl::FailedPreconditionError(absl::StrCat(
-        url, " lacks objects that files use, such as ", ObjectName(stretch->damaged.front())));
+        url, " lacks objects that files use, such as ", ObjectName(stretch->damaged.front()),
+        ". If they are lost for good, add --accept-lost-objects"));
   }
 }
 
 // A bucket that files use is never replaced.
 absl::StatusOr<std::string> ChooseBucketId(JobContext& context, const pb::BucketConfig& stored,
                                            const std::optional<pb::BucketRecord>& present,
-                                           const pb::StoreLocation& wanted) {
+                                           const BucketSettings& settings) {
+  const pb::StoreLocation& wanted = settings.bucket.location();
   if (present.has_value()) {
-    // Where the config is gone, a new one declares that the missing objects are lost too.
     const bool is_same = stored.id().empty() ? present->location().endpoint() == wanted.endpoint()
                                              : stored.id() == present->id();
-    if (is_same && present->location().url() == wanted.url()) return present->id();
-    return absl::FailedPreconditionError(
-        absl::StrCat("the cold data is in ", present->location().url(), " at ",
-                     present->location().endpoint(), ": run `openefs cluster bucket drain` first"));
+    if (!is_same || present->location().url() != wanted.url()) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "the cold data is in ", present->location().url(), " at ", present->location().endpoint(),
+          ": run `openefs cluster bucket drain` first"));
+    }
   }
   if (!stored.id().empty()) return stored.id();
+  // Readers wait for a bucket without a config. A new one makes its missing objects count as lost.
   OPENEFS_ASSIGN_OR_RETURN(const pb::ObjectCount live, CountLiveObjects(context));
-  if (live.objects() == 0)
-    return absl::BytesToHexString(SystemRandom::Get()->Bytes(kBucketIdBytes));
-  return absl::FailedPreconditionError(
-      "files have data in the bucket that this cluster had before its recovery: name that one");
+  if (live.objects() > 0 && !settings.accepts_lost_objects) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "files have ", live.objects(), " objects in a bucket, but ", wanted.url(), " lacks ",
+        kBucketConfig, ": it was emptied, or is the wrong one. If they are lost for good, add ",
+        "--accept-lost-objects"));
+  }
+  return present.has_value() ? present->id()
+                             : absl::BytesToHexString(SystemRandom::Get()->Bytes(kBucketIdBytes));
 }
 
 absl::Status RegisterBucket(metadata::RecordStore& records, const pb::BucketRecord& record,
@@ -169,7 +176,7 @@ absl::StatusOr<std::vector<std::string>> SetBucket(JobContext& context, const Se
       pb::BucketConfig config,
       FindConfig(writer, location.url(), absl::BytesToHexString(state.map().cluster_id())));
   OPENEFS_ASSIGN_OR_RETURN(*access.mutable_bucket()->mutable_id(),
-                           ChooseBucketId(context, config, present, location));
+                           ChooseBucketId(context, config, present, settings));
   OPENEFS_ASSIGN_OR_RETURN(writer, connect(settings.writer));
   OPENEFS_ASSIGN_OR_RETURN(const Bucket reader, connect(settings.reader));
 
@@ -188,7 +195,8 @@ absl::StatusOr<std::vector<std::string>> SetBucket(JobContext& context, const Se
     OPENEFS_RETURN_IF_ERROR(Explain(
         "cannot write objects", writer.store().Create(kBucketConfig, config.SerializeAsString())));
   }
-  if (!present.has_value() || present->location().endpoint() != location.endpoint())
+  const bool is_new = !present.has_value() || present->location().endpoint() != location.endpoint();
+  if (is_new && !settings.accepts_lost_objects)
     OPENEFS_RETURN_IF_ERROR(CheckHasAllObjects(context, writer, location.url()));
 
   pb::BucketSecrets secrets;

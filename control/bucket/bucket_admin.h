@@ -14,6 +14,7 @@ struct BucketSettings {
   pb::BucketRecord bucket;  // without an id and secrets
   pb::S3Key writer;
   pb::S3Key reader;
+  bool accepts_lost_objects = false;
 };
 
 // Tries every kind of request with each key, and then puts the bucket to use. It also changes the

@@ -118,6 +118,8 @@ class BucketCases:
 
         self.assertEqual(self.set_bucket(url="s3://cold/test/").returncode, 0)
         self.assertIn("drain` first", refusal(url="s3://cold/elsewhere"))
+        inside = self.cluster.run("backup", "set-store", "s3://cold/test/backups", "--endpoint", self.proxy.endpoint, *self.key)
+        self.assertIn("overlaps the backup store", inside.stderr)
         self.cluster.stop()
         self.cluster = disaster.Cluster()
         self.assertIn("another cluster", refusal(url="s3://cold/test"))
@@ -194,6 +196,14 @@ class BucketCases:
             self.assertEqual(client.remove(b"other"), nfs.OK)
         self.cluster.must("backup", "create", "logs")  # the last backup's snapshot had the file
         dev.wait(lambda: self.status()["bucket"]["damaged_objects"] == 0)
+
+        self.cluster.restart(lambda: [each.delete() for each in self.bucket.objects.all()])
+        with self.mount() as client:
+            dev.wait(lambda: "it was emptied" in self.status_text())
+            self.assertIn("--accept-lost-objects", self.set_bucket().stderr)
+            self.assertEqual(read_once(client, b"large", 0, PIECE), nfs.DELAY)
+            self.assertEqual(self.set_bucket("--accept-lost-objects").returncode, 0)
+            self.assertEqual(read_range(client, b"large", 0, PIECE), IO_ERROR)
 
     def test_another_writer_stops_deletion(self):
         self.assertEqual(self.set_bucket().returncode, 0)
