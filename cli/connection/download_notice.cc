@@ -27,9 +27,8 @@ bool NoteDownload(EfsCalls& calls, const std::string& file_system_id, const std:
 }
 
 void NoteBackupDownload(EfsCalls& calls, const std::string& file_system_id, bool full) {
-  const auto listed = calls.Call("ListRecoveryPointsByResource",
-                                 {{"ResourceArn", file_system_id}, {"MaxResults", 1}});
-  if (full || !listed.ok() || listed->at("RecoveryPoints").as_array().empty())
+  // Fails for a file system that has no recovery point.
+  if (full || !calls.Call("DescribeProtectedResource", {{"ResourceArn", file_system_id}}).ok())
     NoteDownload(calls, file_system_id, "A full backup");
 }
 

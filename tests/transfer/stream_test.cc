@@ -194,7 +194,7 @@ TEST_CASE("the work of a diff does not depend on the size of the file system") {
 
 // A field that is not decided on would silently be missing from every backup.
 TEST_CASE("every field of an inode is either in the stream or known to be local") {
-  constexpr int kPortable = 27, kLocal = 22;
+  constexpr int kPortable = 27, kLocal = 23;
   CHECK(pb::InodeRecord::descriptor()->field_count() == kPortable + kLocal);
 }
 

@@ -191,7 +191,7 @@ TEST_CASE("merge: a change of class is traffic of the lowest class, and merging 
   Fixture fixture;
   fixture.queue.merge = Pieces();
   const bool moves = GENERATE(false, true);
-  if (moves) fixture.blobs.old_id = BlobId::Make(1 << 14, 1, 1);  // in IA
+  if (moves) fixture.blobs.old_id = BlobId::Make(1 << 14 | 1, 1, 1);  // in IA
   for (auto& piece : *fixture.queue.merge.mutable_plan()->mutable_pieces()) {
     if (piece.has_blob()) *piece.mutable_blob()->mutable_id() = ToProto(fixture.blobs.old_id);
   }
