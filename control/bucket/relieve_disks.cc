@@ -39,6 +39,8 @@ constexpr int64_t kRescanMs = 60'000;
 constexpr int kMostQueuePages = 32;
 // Space returns only when the old blobs have been collected and their segments compacted.
 constexpr int64_t kSpaceReturnsMs = 150'000;
+// Moves that get nowhere for so long, for example under a disabled key, are not counted on.
+constexpr int64_t kStallMs = 30'000;
 
 struct Candidate {
   FileSystemId shard = 0;
@@ -49,7 +51,22 @@ struct Candidate {
 struct ReliefSurvey {
   std::vector<Candidate> candidates;
   uint64_t moving_bytes = 0;
-  bool is_partial = false;  // a further look may find more
+
+  bool IsEmpty() const { return candidates.empty() && moving_bytes == 0; }
+  void Add(const ReliefSurvey& other) {
+    candidates.insert(candidates.end(), other.candidates.begin(), other.candidates.end());
+    moving_bytes += other.moving_bytes;
+  }
+};
+
+struct MoveProgress {
+  uint64_t moving_bytes = 0;
+  int64_t changed_ms = 0;
+  bool is_refused = false;  // the last attempt to begin moves was
+
+  bool IsStalled(int64_t now_ms) const {
+    return is_refused || (moving_bytes > 0 && now_ms >= changed_ms + kStallMs);
+  }
 };
 
 class RelieveDisksJob final : public Job {
@@ -70,6 +87,7 @@ class RelieveDisksJob final : public Job {
   // False: nothing is moving out of the pool, or could be.
   bool Relieve(JobContext& context, const std::string& zone, const StandardFill& fill);
   absl::Status SurveyShard(JobContext& context, FileSystemId shard, ReliefSurvey& survey);
+  absl::Status RefreshProblems(JobContext& context);
   absl::Status NoteFullZones(JobContext& context, const std::vector<std::string>& low_zones);
 
   const std::function<SurveyDisks(JobContext&)> survey_;
@@ -77,8 +95,13 @@ class RelieveDisksJob final : public Job {
   int64_t next_refresh_ms_ = INT64_MIN;
   std::map<std::pair<FileSystemId, Source>, std::string> cursors_;  // behind small files
   int64_t next_rescan_ms_ = INT64_MIN;
-  std::map<std::string, int64_t> hopeful_ms_;  // by zone: when room was last on its way
-  bool has_more_ = false;                      // in this round
+  std::map<std::string, int64_t> hopeful_ms_;      // by zone: when room was last on its way
+  std::map<FileSystemId, MoveProgress> progress_;  // by shard, while some pool is short
+
+  // In this round.
+  bool has_more_ = false;
+  bool bucket_fails_ = false;
+  bool is_bucket_full_ = false;
 };
 
 absl::StatusOr<pb::EarlyMovesResult> ListEarlyMoves(JobContext& context, FileSystemId shard,
@@ -138,6 +161,7 @@ absl::StatusOr<RoundEnd> RelieveDisksJob::RunRound(JobContext& context) {
       hopeful_ms_.erase(zone);
       continue;
     }
+    if (end == RoundEnd::kIdle) OPENEFS_RETURN_IF_ERROR(RefreshProblems(context));
     end = RoundEnd::kDone;
     OPENEFS_RETURN_IF_ERROR(RefreshPolicies(context));
     // Another process may just have moved files.
@@ -145,6 +169,7 @@ absl::StatusOr<RoundEnd> RelieveDisksJob::RunRound(JobContext& context) {
     if (Relieve(context, zone, fill)) hopeful_ms_[zone] = now_ms;
     if (fill.is_low()) low_zones.push_back(zone);
   }
+  if (end == RoundEnd::kIdle) progress_.clear();
   if (!has_more_ && now_ms >= next_rescan_ms_) {
     cursors_.clear();
     next_rescan_ms_ = now_ms + kRescanMs;
@@ -170,28 +195,51 @@ absl::Status RelieveDisksJob::RefreshPolicies(JobContext& context) {
   return absl::OkStatus();
 }
 
+absl::Status RelieveDisksJob::RefreshProblems(JobContext& context) {
+  metadata::RecordStore records(&context.metadata, context.signal);
+  OPENEFS_ASSIGN_OR_RETURN(const uint64_t now_ms, ClusterTimeMs(context.metadata, context.signal));
+  OPENEFS_ASSIGN_OR_RETURN(const BucketReport report,
+                           ReadBucketReport(records, context.cluster->map().bucket(), now_ms));
+  bucket_fails_ = !report.use.problems().empty() || !context.blobs.ReachesBucket(/*writes=*/false);
+  is_bucket_full_ = std::ranges::any_of(report.use.problems(),
+                                        [](const auto& each) { return each.second.is_full(); });
+  return absl::OkStatus();
+}
+
 bool RelieveDisksJob::Relieve(JobContext& context, const std::string& zone,
                               const StandardFill& fill) {
-  ReliefSurvey survey;
   std::set<GroupId> silent;  // nobody waits for them again in this round
   const auto note_failure = [&](FileSystemId shard, const absl::Status& status) {
     if (status.ok()) return;
     if (absl::IsUnavailable(status)) silent.insert(context.metadata.GroupOf(shard));
-    survey.is_partial |= absl::IsUnavailable(status);
     Log(LogLevel::kWarning, "control.bucket.early_move_failed",
         {{"file_system", shard}, {"error", status.ToString()}});
   };
+  ReliefSurvey working;
+  ReliefSurvey stalled;
   for (auto [each, end] = shards_.equal_range(zone); each != end; ++each) {
-    if (!silent.contains(context.metadata.GroupOf(each->second)))
-      note_failure(each->second, SurveyShard(context, each->second, survey));
+    const FileSystemId shard = each->second;
+    if (silent.contains(context.metadata.GroupOf(shard))) continue;
+    ReliefSurvey survey;
+    note_failure(shard, SurveyShard(context, shard, survey));
+    const int64_t now_ms = context.clock.MonotonicMs();
+    MoveProgress& progress = progress_[shard];
+    if (progress.moving_bytes != survey.moving_bytes || bucket_fails_)
+      progress = {survey.moving_bytes, now_ms};
+    (progress.IsStalled(now_ms) ? stalled : working).Add(survey);
   }
-  const bool has_hope = survey.is_partial || survey.moving_bytes > 0 || !survey.candidates.empty();
+  const bool has_hope = !silent.empty() || !working.IsEmpty();
   // While the bucket is down, more moving files would only leave more when it is back.
   if (!context.blobs.ReachesBucket(/*writes=*/false)) return has_hope;
-  for (const auto& [shard, files] : ChooseFiles(std::move(survey), fill)) {
-    const absl::Status begun = MoveEarly(context, shard, files);
-    if (begun.ok()) context.items.Add(files.size());
-    note_failure(shard, begun);
+  // Stalled shards try their other files, but not in the place of any other shard's.
+  stalled.moving_bytes = 0;
+  for (const ReliefSurvey& survey : {working, stalled}) {
+    for (const auto& [shard, files] : ChooseFiles(survey, fill)) {
+      const absl::Status begun = MoveEarly(context, shard, files);
+      if (begun.ok()) context.items.Add(files.size());
+      progress_[shard].is_refused = !begun.ok() && !absl::IsUnavailable(begun);
+      note_failure(shard, begun);
+    }
   }
   return has_hope;
 }
@@ -225,21 +273,12 @@ absl::Status RelieveDisksJob::SurveyShard(JobContext& context, FileSystemId shar
 absl::Status RelieveDisksJob::NoteFullZones(JobContext& context,
                                             const std::vector<std::string>& low_zones) {
   const pb::Bucket& bucket = context.cluster->map().bucket();
-  bool is_bucket_full = false;
-  if (!low_zones.empty()) {
-    metadata::RecordStore records(&context.metadata, context.signal);
-    OPENEFS_ASSIGN_OR_RETURN(const uint64_t now_ms,
-                             ClusterTimeMs(context.metadata, context.signal));
-    OPENEFS_ASSIGN_OR_RETURN(const BucketReport report, ReadBucketReport(records, bucket, now_ms));
-    is_bucket_full = std::ranges::any_of(report.use.problems(),
-                                         [](const auto& each) { return each.second.is_full(); });
-  }
   std::vector<std::string> full;
   for (const std::string& zone : low_zones) {
     const auto hopeful = hopeful_ms_.find(zone);
     const bool has_hope = hopeful != hopeful_ms_.end() &&
                           context.clock.MonotonicMs() < hopeful->second + kSpaceReturnsMs;
-    if (is_bucket_full || !has_hope) full.push_back(zone);
+    if (is_bucket_full_ || !has_hope) full.push_back(zone);
   }
   if (std::ranges::equal(full, bucket.full_zones())) return absl::OkStatus();
   return ChangeBucket(context.metadata, context.signal, bucket, pb::SetBucket::NOTE_FULL, full);

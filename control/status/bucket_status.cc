@@ -99,11 +99,15 @@ void ExportBucket(const Observation& seen) {
       .Set(std::ssize(report.use.problems()));
 }
 
+Remedy RepairBucket() {
+  return {"openefs cluster bucket set --help",
+          "if the keys have changed; otherwise repair the server or the network"};
+}
+
 void HealthChecks::CheckBucket() {
   if (!seen_.bucket.has_value()) return;
   const BucketReport& report = *seen_.bucket;
-  const Remedy set_again{"openefs cluster bucket set --help",
-                         "if the keys have changed; otherwise repair the server or the network"};
+  const Remedy set_again = RepairBucket();
   if (!report.use.problems().empty()) {
     Add(Health::kDegraded, DataSafety::kUnknown,
         absl::StrCat("Requests to the bucket fail, so cold files may wait. From ",

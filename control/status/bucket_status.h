@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "control/status/observation.h"
+#include "control/status/verdict.h"
 
 namespace openefs::control {
 
@@ -14,6 +15,9 @@ boost::json::value DescribeBucket(const Observation& seen);
 std::vector<std::string> DescribeBucketCosts(const Observation& seen);
 
 std::string DescribeDrain(const BucketReport& report);
+
+// For a bucket whose requests fail.
+Remedy RepairBucket();
 
 // Sets the gauges, which a cluster that never had a bucket lacks.
 void ExportBucket(const Observation& seen);

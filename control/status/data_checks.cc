@@ -9,6 +9,7 @@
 #include "control/placement/headroom.h"
 #include "control/placement/placement_plan.h"
 #include "control/placement/placement_view.h"
+#include "control/status/bucket_status.h"
 #include "control/status/disks.h"
 #include "control/status/growth_status.h"
 #include "control/status/health_checks.h"
@@ -29,7 +30,8 @@ bool AwaitsBucket(const pb::ClusterMap& map, const Pool& pool) {
   return BucketMakesRoom(map, pool.zone) && !CheckHeadroom(map, pool).ok();
 }
 
-Remedy AwaitRoom() {
+Remedy AwaitRoom(const std::optional<BucketReport>& bucket) {
+  if (bucket.has_value() && !bucket->use.problems().empty()) return RepairBucket();
   return {"openefs cluster status",
           "in a few minutes: space returns once files have moved to the bucket"};
 }
@@ -67,7 +69,7 @@ void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
             {"df -h", where + "; free space on the disk of its index_dir"});
   } else if (node.full()) {
     Degrade(who + " has a full disk.",
-            AwaitsBucket(map_, Pool()) ? AwaitRoom() : AddDataDisk(node.az()));
+            AwaitsBucket(map_, Pool()) ? AwaitRoom(seen_.bucket) : AddDataDisk(node.az()));
   }
   if (node.status() == pb::NODE_UP && !seen_.data_nodes.contains(id)) {
     Add(Health::kDegraded, DataSafety::kUnknown, who + " does not answer this host.",
@@ -143,7 +145,7 @@ void HealthChecks::CheckWritablePools() {
     if (AwaitsBucket(map_, pool)) {
       Degrade(
           PoolTitle(pool) + " is low on space. Writers may wait while files move to the bucket.",
-          AwaitRoom());
+          AwaitRoom(seen_.bucket));
       continue;
     }
     if (!CheckHeadroom(map_, pool).ok()) {

@@ -87,7 +87,16 @@ void MoveIntoObjects(uint64_t least_bytes, std::vector<pb::ApplyRows::Row*>* row
   }
 }
 
-absl::Status StoreExtents(const TransferContext& context, bool takes_packs, pb::ApplyRows* apply) {
+// Applies no rows. A transfer that is paused for lack of metadata space would otherwise upload its
+// batch in every attempt, and each unused object is billed for a week.
+absl::Status CheckTakesRows(const TransferContext& context, FileSystemId shard, uint64_t number) {
+  pb::Operation probe;
+  probe.mutable_apply_rows()->set_number(number);
+  return CallShard(context.metadata, context.signal, shard, probe).status();
+}
+
+absl::Status StoreExtents(const TransferContext& context, FileSystemId shard, bool takes_packs,
+                          pb::ApplyRows* apply) {
   std::vector<pb::ApplyRows::Row*> large;
   std::vector<pb::ApplyRows::Row*> small;
   for (pb::ApplyRows::Row& row : *apply->mutable_rows()) {
@@ -106,6 +115,7 @@ absl::Status StoreExtents(const TransferContext& context, bool takes_packs, pb::
     MoveIntoObjects(placement.standard_is_short ? 0 : kLeastObjectBytes, &large, &blobs);
     if (!placement.standard_has_room) MoveIntoObjects(0, &small, &blobs);
   }
+  if (!blobs.empty()) OPENEFS_RETURN_IF_ERROR(CheckTakesRows(context, shard, apply->number()));
   MoveIntoBlobs(large, /*packs=*/false, &blobs);
   MoveIntoBlobs(small, placement.standard_has_room, &blobs);
   const auto start = [&](size_t i, auto done) {
@@ -133,7 +143,7 @@ absl::Status StoreExtents(const TransferContext& context, bool takes_packs, pb::
 absl::Status ApplyToShard(const TransferContext& context, FileSystemId shard, bool takes_packs,
                           pb::Operation* operation) {
   pb::ApplyRows& apply = *operation->mutable_apply_rows();
-  OPENEFS_RETURN_IF_ERROR(StoreExtents(context, takes_packs, &apply));
+  OPENEFS_RETURN_IF_ERROR(StoreExtents(context, shard, takes_packs, &apply));
   while (true) {  // ends: every entry applies rows or counts extents
     const auto result = CallShard(context.metadata, context.signal, shard, *operation);
     if (!result.ok()) return result.status();

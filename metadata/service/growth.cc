@@ -101,9 +101,11 @@ bool IsGrowthOfClient(const pb::SegmentRequest& request) {
 
 bool IsGrowthOfJob(const pb::SegmentRequest& request) {
   return std::ranges::any_of(request.operations(), [](const pb::Operation& operation) {
+    // Early moves free the disk where metadata and data share one.
+    const bool is_transition =
+        operation.has_apply_lifecycle() && !operation.apply_lifecycle().early();
     return operation.has_apply_rows() || operation.has_take_rows() ||
-           operation.has_track_extents() || operation.has_apply_lifecycle() ||
-           operation.create().allow_regular();
+           operation.has_track_extents() || is_transition || operation.create().allow_regular();
   });
 }
 

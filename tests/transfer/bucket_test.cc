@@ -127,6 +127,14 @@ TEST_CASE("bucket: a stream arrives in wide objects, and its small files on disk
   };
   fs.bucket.data_puts = 0;
   control::Transfer transfer = copy.Receive(0, /*replica=*/false);
+  const auto usual = std::exchange(fs.world.before, [](pb::SegmentRequest& request) {
+    for (pb::Operation& operation : *request.mutable_operations()) {
+      if (operation.has_apply_rows()) operation.mutable_apply_rows()->set_after("\xff");
+    }
+  });
+  CHECK_FALSE(WriteStream(transfer, stream).ok());
+  CHECK(fs.bucket.data_puts == 0);  // while the metadata refuses rows
+  fs.world.before = usual;
   RequireOk(WriteStream(transfer, stream));
   RequireOk(transfer.Commit());
   CHECK(fs.bucket.data_puts == (is_short ? 3 : 2));

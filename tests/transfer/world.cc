@@ -69,6 +69,7 @@ World::World(std::unique_ptr<metadata::KvEngine> engine, uint32_t rules)
 }
 
 void World::Execute(std::unique_ptr<pb::SegmentRequest> request, metadata::SegmentCallback done) {
+  before(*request);
   if (--calls_left < 0) return done(absl::CancelledError("the process has died"));
   if (metadata::IsShardVisit(*request)) return shards_->Execute(*request, std::move(done));
   Deliver(std::move(request), std::move(done));

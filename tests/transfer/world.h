@@ -1,6 +1,7 @@
 // File systems on the real state machines, without Raft, and with their blobs in memory.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -65,6 +66,7 @@ class World final : public metadata::MetadataClient {
 
   // The caller dies after so many calls: all later ones fail.
   int64_t calls_left = INT64_MAX;
+  std::function<void(pb::SegmentRequest&)> before = [](auto&) {};
   uint64_t file_systems = 0;
   control::TestGroup names;
   MemoryBlobs blobs;

@@ -106,6 +106,7 @@ TEST_CASE("early moves: writers hear of full disks only when nothing is left to 
   world.Make(std::string(has_large_file ? kMib : 1'000, 'f'));
   world.Relieve(20);
   CHECK_FALSE(world.IsCalledFull());
+  world.blobs.reaches_bucket = false;
   world.on.clock.AdvanceMs(200'000);
   world.Relieve(20);
   CHECK(world.IsCalledFull() == !has_large_file);
@@ -119,9 +120,22 @@ TEST_CASE("early moves: they go on while a disk that is no longer low on space s
   world.Make(std::string(has_large_file ? kMib : 1'000, 'f'));
   world.is_full = true;
   CHECK(world.Relieve(10) == (has_large_file ? 1 : 0));
+  world.blobs.reaches_bucket = false;
   world.on.clock.AdvanceMs(200'000);
   world.Relieve(10);
   CHECK(world.IsCalledFull() == !has_large_file);
+}
+
+TEST_CASE("early moves: those that get nowhere keep neither files nor writers waiting") {
+  ShortOfSpace world;
+  for (int i = 0; i < 6; ++i) world.Make(std::string(kMib + 1'000, 'f'));
+  REQUIRE(world.Relieve(20) == 5);
+  world.on.clock.AdvanceMs(40'000);
+  CHECK(world.Relieve(20) == 6);
+  CHECK_FALSE(world.IsCalledFull());
+  world.on.clock.AdvanceMs(200'000);
+  world.Relieve(20);
+  CHECK(world.IsCalledFull());
 }
 
 TEST_CASE("early moves: without a policy nothing moves, and writers do not wait") {

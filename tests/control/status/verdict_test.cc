@@ -368,6 +368,12 @@ constexpr VerdictCase kVerdictCases[] = {
        s.state.mutable_map()->mutable_bucket();
        for (const int id : {1, 2}) s.Data(id).set_full(true);
      }},
+    {"full disk", "degraded, unknown", "bucket set",
+     [](Scene& s) {
+       s.state.mutable_map()->mutable_bucket();
+       (*s.bucket.emplace().use.mutable_problems())["control/1"].set_error("no answer");
+       for (const int id : {1, 2}) s.Data(id).set_full(true);
+     }},
     {"accepts no writes", "unavailable, safe", "token create",
      [](Scene& s) {
        s.state.mutable_map()->mutable_bucket()->add_full_zones("");

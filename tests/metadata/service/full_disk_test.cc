@@ -160,6 +160,11 @@ TEST_CASE("jobs stop adding rows before clients have to") {
   leave_free(MetadataServiceOptions().reserve_bytes + kLittle, true);
   CHECK(client.Run({of_restore}).error() == pb::FS_NOSPC);
   CHECK(client.Run({MakeDirectory("of a client")}).error() == pb::FS_OK);
+  pb::Operation transition;
+  transition.mutable_apply_lifecycle()->set_fs_id(kFs);
+  CHECK(client.Run({transition}).error() == pb::FS_NOSPC);
+  transition.mutable_apply_lifecycle()->set_early(true);
+  CHECK(client.Run({transition}).error() == pb::FS_OK);
   leave_free(UINT64_MAX, false);
   CHECK(client.Run({of_restore}).error() == pb::FS_OK);
 }
