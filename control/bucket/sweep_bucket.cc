@@ -206,7 +206,8 @@ absl::Status SweepBucketJob::EndPass(metadata::RecordStore& records, const Bucke
   pass.found.set_round(pass.base.round());
   pass.found.set_time_ms(cluster_ms);
   pass.found.set_uploaded_bytes(report.use.requests().uploaded_bytes());
-  pass.found.set_expiry_rule(bucket_->store().DescribeExpiry(kDataObjects).value_or(""));
+  pass.found.set_expiry_rule(
+      bucket_->store().DescribeExpiry(kDataObjects).value_or(report.sweep.listing().expiry_rule()));
   bool is_saved = false;
   OPENEFS_RETURN_IF_ERROR(ChangeBucketRecord<pb::BucketSweep>(
       records, bucket_keys::kSweep, [&](pb::BucketSweep& sweep) {

@@ -188,6 +188,18 @@ class BucketHistory {
   std::map<BlobId, int> kept_until_;
 };
 
+TEST_CASE("bucket: an expiry rule stays known while the rules cannot be read") {
+  BucketHistory history;
+  const auto known_after = [&](absl::StatusOr<std::string> expiry) {
+    history.bucket.expiry = std::move(expiry);
+    history.PassHours(25);
+    return history.main.Report().sweep.listing().expiry_rule();
+  };
+  CHECK(known_after("a rule") == "a rule");
+  CHECK(known_after(absl::UnavailableError("no answer")) == "a rule");
+  CHECK(known_after("").empty());
+}
+
 TEST_CASE("bucket: garbage and orphans are deleted after a week of rounds, and not before") {
   BucketHistory history;
   history.main.Replace(0);

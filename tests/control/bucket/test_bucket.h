@@ -24,6 +24,7 @@ struct TestBucket {
   int corrupt_gets = 0;       // so many of the next reads of data are damaged on their way
   int data_gets = 0;
   int data_puts = 0;
+  absl::StatusOr<std::string> expiry = "";
   Mutex mu;
 
   size_t CountData() const {
@@ -68,6 +69,9 @@ struct TestBucket {
           status = visit(name, bytes.size());
       }
       return status;
+    }
+    absl::StatusOr<std::string> DescribeExpiry(const std::string&) override {
+      return bucket_.expiry;
     }
     absl::Status Delete(const std::string& name) override {
       MutexLock lock(bucket_.mu);
