@@ -8,6 +8,7 @@
 #include "cli/backup/store_options.h"
 #include "cli/connection/cluster_connection.h"
 #include "control/bucket/bucket.h"
+#include "control/bucket/bucket_admin.h"
 #include "control/scheduler/job.h"
 
 namespace openefs::cli {
@@ -47,6 +48,7 @@ struct BucketSetOptions {
   std::string archive_class;
   bool accept_lost_objects = false;
 };
+absl::StatusOr<control::BucketSettings> SettingsOfBucket(const BucketSetOptions& options);
 absl::Status RunBucketSet(const BucketSetOptions& options);
 
 struct BucketDrainOptions {

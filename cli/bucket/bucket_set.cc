@@ -28,6 +28,8 @@ pb::S3Key KeyOfAccess(const control::StoreAccess& access) {
   return key;
 }
 
+}  // namespace
+
 absl::StatusOr<control::BucketSettings> SettingsOfBucket(const BucketSetOptions& options) {
   if (!options.store.url.starts_with(control::kS3Scheme))
     return absl::InvalidArgumentError("a bucket is named as s3://BUCKET[/PREFIX]");
@@ -48,8 +50,6 @@ absl::StatusOr<control::BucketSettings> SettingsOfBucket(const BucketSetOptions&
   settings.reader = KeyOfAccess(reader);
   return settings;
 }
-
-}  // namespace
 
 absl::Status RunBucketSet(const BucketSetOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(const control::BucketSettings settings, SettingsOfBucket(options));

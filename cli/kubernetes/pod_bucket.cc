@@ -56,17 +56,13 @@ WantedBucket BucketInValue(const ClusterLocation& cluster, const boost::json::va
 absl::StatusOr<bool> BucketHasKeys(BucketCommand& command, const BucketSetOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(const RootKeyPtr root_key,
                            FindRootKey(options.location, command.records()));
-  for (const auto right : {metadata::BucketRight::kWrite, metadata::BucketRight::kRead}) {
-    BackupStoreOptions store = options.store;
-    if (right == metadata::BucketRight::kRead && !options.read_profile.empty()) {
-      store.machine_role = false;
-      store.profile = options.read_profile;
-    }
-    OPENEFS_ASSIGN_OR_RETURN(const control::StoreAccess wanted, PermanentStoreAccess(store));
+  OPENEFS_ASSIGN_OR_RETURN(const control::BucketSettings wanted, SettingsOfBucket(options));
+  for (const auto& [right, key] : {std::pair(metadata::BucketRight::kWrite, wanted.writer),
+                                   std::pair(metadata::BucketRight::kRead, wanted.reader)}) {
     OPENEFS_ASSIGN_OR_RETURN(const pb::BucketAccess present,
                              metadata::ReadBucketAccess(command.records(), root_key.get(), right));
-    const auto key = wanted.credentials.value_or(control::Credentials());
-    if (key.access_key != present.key().access_key() || key.secret != present.key().secret_key())
+    if (key.access_key() != present.key().access_key() ||
+        key.secret_key() != present.key().secret_key())
       return false;
   }
   return true;

@@ -8,6 +8,7 @@
 
 #include "common/assign_or_return.h"
 #include "common/cold_bucket.h"
+#include "common/join_pieces.h"
 #include "common/random.h"
 #include "common/return_if_error.h"
 #include "common/worker_pool.h"
@@ -36,13 +37,6 @@ absl::Status Busy() { return absl::UnavailableError("too many requests wait for 
 // Only a lost object, or a full bucket, is more than a reason to try again.
 absl::Status ForCallers(const absl::Status& status, absl::StatusCode kept) {
   return status.code() == kept ? status : absl::UnavailableError(status.message());
-}
-
-std::string Flatten(const BufferList& pieces) {
-  std::string bytes;
-  bytes.reserve(TotalBytes(pieces));
-  for (const Buffer& piece : pieces) bytes.append(piece.view());
-  return bytes;
 }
 
 class BucketBlobClient final : public datastore::BlobClient {
@@ -182,7 +176,7 @@ absl::StatusOr<WrittenBlob> BucketBlobClient::Upload(BufferList bytes, const Blo
   const DataKey& key = target.key;
   if (key != nullptr && key->back().empty())
     return absl::UnavailableError("the newest data key is not known here yet");
-  Buffer blob = bytes.size() == 1 ? bytes.front() : Buffer::FromString(Flatten(bytes));
+  Buffer blob = bytes.size() == 1 ? bytes.front() : Buffer::FromString(JoinPieces(bytes));
   bytes.clear();
   const uint64_t number =
       DrawObjectNumber(bucket->key(), SystemRandom::Get()->Bytes(kSaltBytes), blob.view());

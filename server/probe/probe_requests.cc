@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "common/join_pieces.h"
 #include "common/limits.h"
 #include "common/random.h"
 #include "proto/nfs4.h"
@@ -24,12 +25,6 @@ constexpr uint32_t kProbeBlobBytes = 64 << 10;
 static_assert(kProbeInlineBytes <= kInlineBytes && kInlineBytes < kProbeBlobBytes);
 // Garbage collection may take the blob after a minute, so a later error proves nothing.
 constexpr int64_t kProbeBlobLifeMs = 30'000;
-
-std::string JoinPieces(const BufferList& pieces) {
-  std::string bytes;
-  for (const Buffer& piece : pieces) bytes += piece.view();
-  return bytes;
-}
 
 // A client of the probe's own export, which no connection can get.
 class ProbeClient {
