@@ -11,7 +11,6 @@ include(Folders)
 
 add_subdirectory(proto)
 openefs_library(common DEPS openefs_proto ${OPENEFS_COMMON_DEPS})
-target_link_libraries(openefs_common PRIVATE civetweb::civetweb-cpp civetweb::civetweb)
 # Each of these is a whole library of Boost.
 set_source_files_properties(common/asio.cc common/json.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 openefs_library(replication DEPS openefs_common ${OPENEFS_REPLICATION_DEPS})

@@ -12,7 +12,6 @@ if(RocksDB_VERSION VERSION_LESS 7.8 OR RocksDB_VERSION VERSION_GREATER_EQUAL 9.1
   message(WARNING "RocksDB ${RocksDB_VERSION} is outside the range 7.8 to 9.10 whose file formats and bugs were checked")
 endif()
 find_package(prometheus-cpp CONFIG REQUIRED)
-find_package(civetweb CONFIG REQUIRED)  # the HTTP server of prometheus-cpp
 find_package(spdlog CONFIG REQUIRED)
 find_package(CLI11 CONFIG REQUIRED)
 find_package(yaml-cpp CONFIG REQUIRED)
@@ -34,7 +33,7 @@ endif()
 set(OPENEFS_COMMON_DEPS
   Threads::Threads absl::status absl::statusor absl::strings absl::any_invocable absl::flat_hash_map
   absl::flat_hash_set absl::btree absl::synchronization absl::span absl::inlined_vector
-  spdlog::spdlog gRPC::grpc++ prometheus-cpp::pull yaml-cpp OpenSSL::SSL PkgConfig::ISAL
+  spdlog::spdlog gRPC::grpc++ prometheus-cpp::core yaml-cpp OpenSSL::SSL PkgConfig::ISAL
   Boost::headers)
 set(OPENEFS_REPLICATION_DEPS PkgConfig::ISAL)
 set(OPENEFS_METADATA_DEPS RocksDB::rocksdb-shared)

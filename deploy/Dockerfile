@@ -12,7 +12,7 @@ ARG BASE_IMAGE=debian:bookworm-slim
 FROM ${BASE_IMAGE} AS openefs
 RUN apt-get update -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-      '?not(?virtual) ?name("^lib(grpc[+][+]|rocksdb|yaml-cpp|spdlog|prometheus-cpp-pull|cbor)[0-9.]+(t64)?$")' \
+      '?not(?virtual) ?name("^lib(grpc[+][+]|rocksdb|yaml-cpp|spdlog|prometheus-cpp-core|cbor)[0-9.]+(t64)?$")' \
       libisal2 libssl3 libtirpc3 libjemalloc2 libcurl4 libmnl0 libldns3 libexpat1 libzstd1 ca-certificates tini iproute2 libcap2-bin && \
     install -m 755 /usr/bin/setpriv /usr/local/bin/net-admin && setcap cap_net_admin+ep /usr/local/bin/net-admin && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt /var/log/apt /var/log/dpkg.log && \

@@ -1,33 +1,25 @@
 #include "common/metrics/metrics_server.h"
 
-#include <CivetServer.h>
-#include <prometheus/collectable.h>
-#include <prometheus/exposer.h>
 #include <prometheus/metric_family.h>
+#include <prometheus/text_serializer.h>
 #include <unistd.h>
 
 #include <atomic>
 #include <cmath>
 #include <cstdio>
-#include <exception>
 #include <utility>
 #include <vector>
 
 #include <map>
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
-#include "common/assign_or_return.h"
 #include "common/clock.h"
 #include "common/metrics/gauge_table.h"
-#include "common/metrics/ipv6_forwarder.h"
+#include "common/metrics/page_server.h"
 #include "common/metrics/readiness.h"
 #include "common/metrics/registry.h"
-#include "common/return_if_error.h"
 
 namespace openefs::metrics {
 namespace {
-
-constexpr size_t kServerThreads = 2;  // a scraper and a person looking
 
 std::atomic<int64_t> last_scrape_ms = INT64_MIN;  // monotonic
 
@@ -101,79 +93,27 @@ prometheus::MetricFamily ResidentMemory() {
   return family;
 }
 
-class AllMetrics final : public prometheus::Collectable {
- public:
-  std::vector<prometheus::MetricFamily> Collect() const override {
-    last_scrape_ms = SystemClock::Get()->MonotonicMs();
-    std::vector<prometheus::MetricFamily> families;
-    VisitMetrics([&families](const FamilyView& view) { families.push_back(ToFamily(view)); });
-    AddGaugeTables(&families);
-    families.push_back(ResidentMemory());
-    return families;
-  }
-};
-
-// For probes, which look at the status alone.
-class Nothing final : public prometheus::Collectable {
- public:
-  std::vector<prometheus::MetricFamily> Collect() const override { return {}; }
-};
-
-// The exposer's own handlers always answer 200. Returns the status sent, or 0 for other paths.
-int AnswerReadinessProbe(mg_connection* connection) {
-  if (absl::NullSafeStringView(mg_get_request_info(connection)->local_uri) != "/readyz") return 0;
-  const absl::Status ready = CurrentReadiness();
-  const std::string body = absl::StrCat(ready.ok() ? "ready" : ready.message(), "\n");
-  mg_printf(connection,
-            "HTTP/1.1 %s\r\nContent-Type: text/plain\r\nContent-Length: %zu\r\n"
-            "Connection: close\r\n\r\n%s",
-            ready.ok() ? "200 OK" : "503 Service Unavailable", body.size(), body.c_str());
-  return ready.ok() ? 200 : 503;
+std::string AllMetrics() {
+  last_scrape_ms = SystemClock::Get()->MonotonicMs();
+  std::vector<prometheus::MetricFamily> families;
+  VisitMetrics([&families](const FamilyView& view) { families.push_back(ToFamily(view)); });
+  AddGaugeTables(&families);
+  families.push_back(ResidentMemory());
+  return prometheus::TextSerializer().Serialize(families);
 }
 
-struct ProbeCallbacks : CivetCallbacks {
-  ProbeCallbacks() { begin_request = AnswerReadinessProbe; }
-};
-
-class ExposerServer final : public MetricsServer {
- public:
-  // Throws when the address cannot be bound.
-  explicit ExposerServer(const std::string& address)
-      : exposer_(address, kServerThreads, &callbacks_) {
-    exposer_.RegisterCollectable(all_);
-    exposer_.RegisterCollectable(nothing_, "/healthz");
-  }
-
-  int port() const override { return exposer_.GetListeningPorts().at(0); }
-
-  absl::Status ServeIpv6() {
-    OPENEFS_ASSIGN_OR_RETURN(ipv6_, StartIpv6Forwarder(static_cast<uint16_t>(port())));
-    return absl::OkStatus();
-  }
-
- private:
-  const std::shared_ptr<AllMetrics> all_ = std::make_shared<AllMetrics>();
-  const std::shared_ptr<Nothing> nothing_ = std::make_shared<Nothing>();
-  const ProbeCallbacks callbacks_;
-  prometheus::Exposer exposer_;  // its threads end before all_ does
-  std::unique_ptr<Ipv6Forwarder> ipv6_;
-};
+Page PageAt(const std::string& path) {
+  if (path == "/metrics") return {200, AllMetrics()};
+  if (path == "/healthz") return {200, ""};
+  if (path != "/readyz") return {404, "see /metrics, /healthz and /readyz\n"};
+  const absl::Status ready = CurrentReadiness();
+  return ready.ok() ? Page{200, "ready\n"} : Page{503, absl::StrCat(ready.message(), "\n")};
+}
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<MetricsServer>> StartMetricsServer(const std::string& address) {
-  absl::string_view port = address;
-  const bool is_dual_stack = absl::ConsumePrefix(&port, "[::]:");
-  std::unique_ptr<ExposerServer> server;
-  try {
-    server =
-        std::make_unique<ExposerServer>(is_dual_stack ? absl::StrCat("0.0.0.0:", port) : address);
-  } catch (const std::exception&) {  // its text says nothing about the address or the reason
-    return absl::UnavailableError(
-        absl::StrCat("cannot serve metrics on ", address, ": not a free local address"));
-  }
-  if (is_dual_stack) OPENEFS_RETURN_IF_ERROR(server->ServeIpv6());
-  return server;
+  return StartPageServer(address, PageAt);
 }
 
 bool WasScrapedWithin(int64_t ms) {

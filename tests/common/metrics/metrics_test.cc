@@ -137,11 +137,17 @@ TEST_CASE("a server on [::] answers over IPv4 and IPv6, and gives both ports bac
   const int port = server->port();
   CHECK(Has(HttpGet(port, "/healthz"), "200 OK"));
   // More requests than may be open at once, so each must have freed its place.
-  for (int i = 0; i < 40; ++i) REQUIRE(Has(HttpGet(port, "/healthz", AF_INET6), "200 OK"));
+  for (int i = 0; i < 200; ++i) REQUIRE(Has(HttpGet(port, "/healthz", AF_INET6), "200 OK"));
   CHECK(Has(HttpGet(port, "/metrics", AF_INET6), "process_resident_memory_bytes "));
   server.reset();
   CHECK(HttpGet(port, "/healthz", AF_INET6).empty());
   CHECK(StartMetricsServer("[::]:" + std::to_string(port)).ok());
+}
+
+TEST_CASE("a server on one IPv6 address serves metrics") {
+  const auto server = StartMetricsServer("[::1]:0").value();
+  CHECK(Has(HttpGet(server->port(), "/metrics?x=1", AF_INET6), "process_resident_memory_bytes "));
+  CHECK(Has(HttpGet(server->port(), "/other", AF_INET6), "HTTP/1.1 404"));
 }
 
 TEST_CASE("a stopped server gives its port back") {
