@@ -2,18 +2,12 @@
 
 #include <arpa/inet.h>
 
+#include <algorithm>
+#include <array>
 #include <optional>
-#include <utility>
-
-#include "absl/strings/numbers.h"
-#include "absl/strings/str_split.h"
-
-#include "common/ip_range.h"
 
 namespace openefs {
 namespace {
-
-constexpr int kAddressBits = 32;
 
 // As in a VPC the first four addresses (the network, its router and name server, one to spare) and
 // the last are nobody's.
@@ -25,45 +19,67 @@ constexpr uint32_t kLast = 1;
 constexpr uint32_t kFirstOfMany = 256;
 constexpr uint64_t kMany = 512;
 
-std::optional<uint32_t> Parse(const std::string& address) {
-  in_addr parsed;
-  if (::inet_pton(AF_INET, address.c_str(), &parsed) != 1) return std::nullopt;
-  return ntohl(parsed.s_addr);
+int AddressBytesOf(IpFamily family) { return family == IpFamily::kIpv4 ? 4 : 16; }
+int SocketFamilyOf(IpFamily family) { return family == IpFamily::kIpv4 ? AF_INET : AF_INET6; }
+
+std::optional<absl::uint128> Parse(IpFamily family, const std::string& address) {
+  std::array<uint8_t, sizeof(in6_addr)> bytes{};
+  if (::inet_pton(SocketFamilyOf(family), address.c_str(), bytes.data()) != 1) return std::nullopt;
+  absl::uint128 number = 0;
+  for (int i = 0; i < AddressBytesOf(family); ++i) number = number << 8 | bytes[i];
+  return number;
 }
 
-std::string Print(uint32_t address) {
-  const in_addr printed{htonl(address)};
-  char text[INET_ADDRSTRLEN];
-  ::inet_ntop(AF_INET, &printed, text, sizeof text);
+std::string Print(IpFamily family, absl::uint128 address) {
+  std::array<uint8_t, sizeof(in6_addr)> bytes{};
+  for (int i = AddressBytesOf(family) - 1; i >= 0; --i, address >>= 8)
+    bytes[i] = static_cast<uint8_t>(address);
+  char text[INET6_ADDRSTRLEN];
+  ::inet_ntop(SocketFamilyOf(family), bytes.data(), text, sizeof text);
   return text;
+}
+
+// Loopback and mapped, link-local, and multicast addresses.
+bool OverlapsSpecialIpv6(const IpRange& range) {
+  return std::ranges::any_of(std::array{"::/16", "fe80::/10", "ff00::/8"}, [&](const char* text) {
+    const IpRange special = *IpRange::Parse(text);
+    return special.Contains(range) || range.Contains(special);
+  });
 }
 
 }  // namespace
 
 AddressPool::AddressPool(const std::string& cidr) {
-  const std::pair<std::string, std::string> parts = absl::StrSplit(cidr, absl::MaxSplits('/', 1));
-  const std::optional<uint32_t> base = Parse(parts.first);
-  int bits = 0;
-  if (!base || !absl::SimpleAtoi(parts.second, &bits) || bits < 1 || bits > kAddressBits) return;
-  const uint64_t all = uint64_t{1} << (kAddressBits - bits);
+  const std::optional<IpRange> range = IpRange::Parse(cidr);
+  if (!range || range->prefix_length() < 1 || OverlapsSpecialIpv6(*range)) return;
+  family_ = range->family();
+  const std::optional<absl::uint128> base = Parse(family_, cidr.substr(0, cidr.find('/')));
+  const absl::uint128 all = absl::uint128(1)
+                            << (8 * AddressBytesOf(family_) - range->prefix_length());
   const uint32_t skipped = all >= kMany ? kFirstOfMany : kFirst;
-  if (all <= skipped + kLast) return;
-  first_ = (*base & ~static_cast<uint32_t>(all - 1)) + skipped;
-  size_ = static_cast<uint32_t>(all - skipped - kLast);
+  if (!base || all <= skipped + kLast) return;
+  first_ = (*base & ~(all - 1)) + skipped;
+  count_ = all - skipped - kLast;
+}
+
+uint32_t AddressPool::size() const {
+  return static_cast<uint32_t>(std::min<absl::uint128>(count_, UINT32_MAX));
 }
 
 std::string AddressPool::At(uint64_t index) const {
-  return Print(first_ + static_cast<uint32_t>(index % size_));
+  return Print(family_, first_ + index % size());
 }
 
+std::string AddressPool::Last() const { return Print(family_, first_ + count_ - 1); }
+
 bool AddressPool::Contains(const std::string& address) const {
-  const std::optional<uint32_t> parsed = Parse(address);
-  return parsed && *parsed >= first_ && *parsed - first_ < size_;
+  const std::optional<absl::uint128> parsed = Parse(family_, address);
+  return parsed && *parsed >= first_ && *parsed - first_ < count_;
 }
 
 bool AddressPool::IsWithin(const std::string& network) const {
   const auto range = IpRange::Parse(network);
-  return size_ > 0 && range && range->Contains(At(0)) && range->Contains(At(size_ - 1));
+  return count_ > 0 && range && range->Contains(At(0)) && range->Contains(Last());
 }
 
 }  // namespace openefs

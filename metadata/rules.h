@@ -264,6 +264,15 @@ inline constexpr uint32_t kRulesChangedSubnets = 30;
 inline constexpr uint32_t kRulesTimedMigrations = 30;
 // Cold blobs may be objects in a bucket, and files may move there early.
 inline constexpr uint32_t kRulesBucket = 30;
+// Zones may have IPv6 ranges, and mount targets IPv6 addresses.
+inline constexpr uint32_t kRulesIpv6 = 30;
+// No entry is applied differently, but credentials may have more than 16 groups, and control nodes
+// apply default quotas.
+inline constexpr uint32_t kRulesHomeDirectories = 30;
+// No entry is applied differently, but control nodes replicate to other accounts that consent.
+inline constexpr uint32_t kRulesConsentedReplicas = 30;
+// Reads of a replica count for its life cycle, and its files change their class during a sync too.
+inline constexpr uint32_t kRulesTieredReplicas = 30;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesStaleOrphans;

@@ -277,13 +277,7 @@ class FrontEndImpl final : public FrontEnd {
       own.insert(own.end(), by_zone[zone].begin(), by_zone[zone].end());
       by_zone.erase(zone);
     }
-    // A router may answer ARP requests for the range that it leads here.
-    std::set<std::string> routed_zones;
-    const pb::EfsNetwork network = exports()->Network();
-    for (const pb::EfsNetwork::Subnet& subnet : network.subnets()) {
-      if (subnet.routed()) routed_zones.insert(subnet.zone());
-    }
-    keeper_->Take(answer, own, by_zone, Listeners()->NewAddresses(routed_zones));
+    keeper_->Take(answer, own, by_zone, Listeners()->NewAddresses(exports()->Network()));
   }
 
   void Describe(bool with_clients, pb::FrontEnd* self) const {

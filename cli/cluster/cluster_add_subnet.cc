@@ -50,13 +50,14 @@ void AddClusterAddSubnetCommand(CLI::App& cluster, int* exit_code) {
       cluster.add_subcommand("add-subnet", "Give zones their address ranges for mount targets");
   AddClusterLocationOptions(*add, &options->location);
   add->add_option("subnet", options->subnets,
-                  "ZONE=RANGE, such as az-a=10.0.1.128/25. Nothing else may use the range")
+                  "ZONE=RANGE, such as az-a=10.0.1.128/25 or az-a=fd00:1::100/120. A zone can have "
+                  "one of each family. Nothing else may use the range")
       ->required();
   add->add_flag("--replace", options->replace,
                 "Change the zone's range and move its mount targets. Unmount their clients first");
   add->add_flag("--routed", options->routed,
                 "A router leads clients to the range: neither warn that it is outside the hosts' "
-                "network, nor probe its addresses by ARP");
+                "network, nor probe its addresses");
   add->callback([options, exit_code] {
     const absl::Status status = AddClusterSubnets(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

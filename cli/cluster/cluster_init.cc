@@ -274,7 +274,8 @@ absl::Status SetUpNetwork(const InitOptions& options, const RoleConfig& config,
   if (const HostRole* api = FindHostRole(*roles, Role::kControl)) {
     std::erase_if(ranges, [&](const control::ZoneSubnet& range) {
       const control::Subnet* const present = control::SubnetIn(*network, range.zone);
-      if (present != nullptr && present->cidr != range.cidr) return false;
+      if (present != nullptr && control::RangeOf(*present, FamilyOf(range.cidr)) != range.cidr)
+        return false;
       return std::ranges::any_of(api->config.subnets, [&](const SubnetConfig& configured) {
         return configured.az == range.zone && configured.cidr == range.cidr;
       });

@@ -289,7 +289,7 @@ class Join {
     if (!network.ok() && !absl::IsNotFound(network.status())) return network.status();
     if (!network.ok()) return absl::OkStatus();
     config.region = network->region;
-    for (const control::Subnet& subnet : network->subnets) {
+    for (const control::ZoneSubnet& subnet : control::RangesOf(*network)) {
       config.subnets.push_back({subnet.zone, subnet.cidr});
     }
     if (config.role == Role::kFrontend) {

@@ -4,11 +4,13 @@
 
 #include "cli/cluster/open_notice.h"
 #include "cli/connection/cluster_connection.h"
+#include "cli/host/addresses.h"
 #include "cli/host/probe.h"
 #include "cli/output/mount_line.h"
 #include "cli/output/notice.h"
 #include "common/assign_or_return.h"
 #include "common/clock.h"
+#include "common/ip_range.h"
 #include "control/placement/growth.h"
 #include "control/placement/placement_view.h"
 #include "control/provisioning/first_file_system.h"
@@ -58,6 +60,12 @@ void PrintGrowthNotice(const pb::ClusterMap& map) {
                     "cluster token create");
 }
 
+bool ServesOnlyIpv6(const RoleConfig& front_end) {
+  const std::string bound = BoundHost(front_end);
+  const std::vector<std::string> own = bound == "::" ? OutsideAddresses() : std::vector{bound};
+  return !own.empty() && FamilyOf(own.front()) == IpFamily::kIpv6;
+}
+
 }  // namespace
 
 absl::Status PrintFirstMount(const std::string& config_dir, const HostRole& front_end) {
@@ -72,7 +80,9 @@ absl::Status PrintFirstMount(const std::string& config_dir, const HostRole& fron
     return absl::OkStatus();
   }
   OPENEFS_ASSIGN_OR_RETURN(const pb::ClusterState state, control::GetClusterState(*cluster.client));
-  std::printf("%s\n", MountLine(AdvertisedHost(config), config.nfs_port).c_str());
+  std::printf("%s\n", MountLine(AdvertisedHost(config), config.nfs_port, /*tls=*/false, "first",
+                                ServesOnlyIpv6(config))
+                          .c_str());
   PrintGrowthNotice(state.map());
   PrintOpenFirstFileSystemNotice();
   return absl::OkStatus();

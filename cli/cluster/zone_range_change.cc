@@ -1,5 +1,6 @@
 #include "cli/cluster/zone_range_change.h"
 
+#include <map>
 #include <string>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "control/resources/added_subnets.h"
 #include "control/resources/mount_target_moves.h"
 #include "control/status/phrases.h"
+#include "metadata/client/mount_addresses.h"
 #include "metadata/rules.h"
 #include "proto/efs_keys.h"
 
@@ -27,14 +29,17 @@ absl::StatusOr<StrandedTargets> FindStrandedTargets(metadata::RecordStore& recor
                                                    records, efs_keys::AllMountTargets()));
   StrandedTargets stranded;
   for (const control::ZoneSubnet& range : change.subnets) {
-    const control::Subnet* const old = control::SubnetIn(network, range.zone);
-    if (old == nullptr || (old->cidr == range.cidr && !change.moves_mount_targets)) continue;
+    const IpFamily family = FamilyOf(range.cidr);
+    const control::Subnet* const subnet = control::SubnetIn(network, range.zone);
+    const std::string old = subnet == nullptr ? "" : control::RangeOf(*subnet, family);
+    if (old.empty() || (old == range.cidr && !change.moves_mount_targets)) continue;
     const AddressPool pool(range.cidr);
     uint64_t in_zone = 0;
     for (const pb::EfsMountTarget& target : targets) {
-      if (target.zone() != range.zone) continue;
+      const std::string& address = metadata::AddressOf(target, family);
+      if (target.zone() != range.zone || address.empty()) continue;
       ++in_zone;
-      if (!pool.Contains(target.address())) stranded.emplace_back(target, range.cidr);
+      if (!pool.Contains(address)) stranded.emplace_back(target, range.cidr);
     }
     if (in_zone > pool.size()) {
       return absl::InvalidArgumentError(absl::StrCat(range.cidr, " is too small for the ",
@@ -43,7 +48,7 @@ absl::StatusOr<StrandedTargets> FindStrandedTargets(metadata::RecordStore& recor
     }
     if (change.replaces && (stranded.empty() || change.moves_mount_targets)) continue;
     return absl::FailedPreconditionError(absl::StrCat(
-        range.zone, " already has the subnet ", old->cidr,
+        range.zone, " already has the subnet ", old,
         stranded.empty()
             ? ". To change it,"
             : ", with mount targets. They get new addresses, so unmount their clients and",
@@ -61,16 +66,23 @@ absl::Status ChangeZoneRanges(metadata::MetadataClient& client, const ZoneRangeC
   const bool can_change = state.rules() >= metadata::kRulesChangedSubnets;
   if (!can_change && (change.moves_mount_targets || change.is_routed))
     return absl::FailedPreconditionError("this needs `openefs cluster upgrade` first");
+  const auto is_ipv6 = [](const auto& range) { return FamilyOf(range.cidr) == IpFamily::kIpv6; };
+  if (state.rules() < metadata::kRulesIpv6 && std::ranges::any_of(change.subnets, is_ipv6))
+    return absl::FailedPreconditionError("an IPv6 range needs `openefs cluster upgrade` first");
   metadata::RecordStore records(&client);
   OPENEFS_ASSIGN_OR_RETURN(const StrandedTargets stranded, FindStrandedTargets(records, change));
   OPENEFS_RETURN_IF_ERROR(control::AddSubnets(
       records, state.map().cluster_id(), change.subnets,
       {.replaces = can_change && change.replaces, .is_routed = change.is_routed}));
+  std::map<std::string, std::string> new_ids;  // a mount target moves once for each family
   for (const auto& [target, cidr] : stranded) {
-    OPENEFS_ASSIGN_OR_RETURN(
-        const pb::EfsMountTarget moved,
-        control::MoveMountTarget(records, target.account(), target.id(), cidr));
-    SafePrintf("%s moves from %s to %s\n", target.file_system(), target.address(), moved.address());
+    std::string& id = new_ids.try_emplace(target.id(), target.id()).first->second;
+    OPENEFS_ASSIGN_OR_RETURN(const pb::EfsMountTarget moved,
+                             control::MoveMountTarget(records, target.account(), id, cidr));
+    id = moved.id();
+    const IpFamily family = FamilyOf(cidr);
+    SafePrintf("%s moves from %s to %s\n", target.file_system(),
+               metadata::AddressOf(target, family), metadata::AddressOf(moved, family));
   }
   return absl::OkStatus();
 }

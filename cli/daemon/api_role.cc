@@ -122,8 +122,10 @@ void ApiRole::FollowAddedSubnets(const std::vector<metadata::Record>& changed) {
   const control::Network& current =
       extended_networks_.empty() ? network_ : extended_networks_.back();
   control::Network extended = control::WithAddedSubnets(current, added);
-  constexpr auto kRange = &control::Subnet::cidr;
-  if (std::ranges::equal(extended.subnets, current.subnets, {}, kRange, kRange)) return;
+  const auto ranges = [](const control::Subnet& each) {
+    return std::tie(each.cidr, each.ipv6_cidr);
+  };
+  if (std::ranges::equal(extended.subnets, current.subnets, {}, ranges, ranges)) return;
   const control::ApiServices services =
       ServicesFor(extended_networks_.emplace_back(std::move(extended)), services_.metadata);
   server_.Reconfigure(services, AllActions(), QueryHandlerOf(services));

@@ -44,7 +44,7 @@ control::NotifierOptions NotifierOptionsOf(const RoleConfig& config, RootKeyPtr 
   control::NotifierOptions options{std::move(root_key)};
   const std::string host = ToValidUtf8(AdvertisedHost(config));
   const bool is_reachable =
-      !config.api_listen.empty() && !IsAnyAddress(host) && host != "127.0.0.1";
+      !config.api_listen.empty() && !IsAnyAddress(host) && host != "127.0.0.1" && host != "::1";
   if (is_reachable) options.api_address = JoinHostPort(host, PortIn(config.api_listen));
   if (!config.members_file.empty()) options.cache_file = config.members_file + ".notices";
   return options;

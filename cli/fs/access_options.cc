@@ -1,6 +1,6 @@
 #include "cli/fs/access_options.h"
 
-#include <boost/asio/ip/network_v4.hpp>
+#include <optional>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -14,14 +14,14 @@ namespace {
 // A CLI11 transform: "10.0.1.7" becomes "10.0.1.7/32", and "10.0.1.7/24" becomes "10.0.1.0/24".
 std::string ParseAllowedNetwork(std::string& text) {
   absl::StripAsciiWhitespace(&text);
-  boost::system::error_code error;
-  const auto network =
-      boost::asio::ip::make_network_v4(absl::StrContains(text, '/') ? text : text + "/32", error);
-  if (error || !IpRange::Parse(text))
-    return "'" + text + "' is not an IPv4 address, or a network such as 10.0.1.0/24";
-  if (network.prefix_length() < 8 && network != network.canonical())  // /2 for /24
-    return "'" + text + "' would admit all of " + network.canonical().to_string();
-  text = network.canonical().to_string();
+  const std::optional<IpRange> network = IpRange::Parse(text);
+  if (!network)
+    return "'" + text + "' is not an IP address, or a network such as 10.0.1.0/24 or fd00:1::/64";
+  const std::string canonical = network->ToString();
+  // /2 for /24, or /6 for /64.
+  if (network->prefix_length() < 8 && text != canonical)
+    return "'" + text + "' would admit all of " + canonical;
+  text = canonical;
   return "";
 }
 

@@ -12,6 +12,7 @@
 #include "cli/connection/download_notice.h"
 #include "cli/connection/efs_command.h"
 #include "cli/fs/access_options.h"
+#include "cli/fs/address_type.h"
 #include "cli/fs/copy_progress.h"
 #include "cli/fs/fs_settings.h"
 #include "cli/fs/mount_targets.h"
@@ -48,6 +49,7 @@ struct NewFsOptions : EfsOptions {
   std::string snapshot;
   bool no_wait = false;
   std::vector<std::string> security_groups;
+  std::string address_type;
   control::Restrictions restrictions;
   bool backup = false;
   FsSettings settings;
@@ -92,6 +94,7 @@ absl::Status Configure(EfsCalls& calls, const std::string& id, const NewFsOption
     status =
         control::RestrictFileSystem(calls.records(), calls.account(), id, options.restrictions);
   if (status.ok()) status = ApplyDeletionProtection(calls, id, settings);
+  if (status.ok()) status = ApplyUserGroups(calls, id, settings);
   if (status.ok()) return status;
   if (options.source.empty() && calls.Call("DeleteFileSystem", {{"FileSystemId", id}}).ok())
     return status;
@@ -138,6 +141,7 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
         "the cluster has no addresses for mount targets: run `openefs cluster add-subnet "
         "ZONE=RANGE`, or add --no-mount-targets");
   }
+  OPENEFS_RETURN_IF_ERROR(CheckAddressType(calls.network(), options.zone, options.address_type));
   if (!options.no_encryption) {
     if (absl::Status found = calls.FindKeys(options.location); !found.ok()) return found;
   }
@@ -154,11 +158,13 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
   if (!available.ok()) return available.status();
   if (absl::Status set = Configure(calls, id, options); !set.ok()) return set;
   if (options.settings.deletion_protection == "on") (*available)["DeletionProtection"] = true;
+  if (options.settings.user_groups == "on") (*available)["UserGroups"] = true;
+  if (options.settings.user_groups == "off") available->erase("UserGroups");
   if (!options.name.empty()) WarnOfDuplicateName(calls, id, options.name);
   if (!options.zone.empty()) WarnOfOneZone(options.zone);
   json::array targets;
   if (!options.no_mount_targets) {
-    auto made = MakeMountTargets(calls, id, "", groups);
+    auto made = MakeMountTargets(calls, id, "", groups, options.address_type);
     if (!made.ok()) return made.status();
     targets = *std::move(made);
   }
@@ -207,7 +213,8 @@ void AddCopyOptions(CLI::App& create, NewFsOptions* options) {
       ->needs(from)
       ->excludes("--security-group", "--ia-after", "--archive-after", "--back-after-access",
                  "--guaranteed-mibps", "--highest-mibps", "--limits", "--deletion-protection",
-                 "--allow", "--read-only", "--read-write", "--root-squash", "--no-root-squash");
+                 "--user-groups", "--allow", "--read-only", "--read-write", "--root-squash",
+                 "--no-root-squash");
 }
 
 }  // namespace
@@ -222,6 +229,7 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
   AddAccessOptions(*create, &options->restrictions);
   AddSecurityGroupOption(*create, &options->security_groups)
       ->excludes("--no-mount-targets", "--allow");
+  AddAddressTypeOption(*create, &options->address_type)->excludes("--no-mount-targets");
   create->add_flag("--backup", options->backup,
                    "Back it up every day, as `openefs backup policy NAME on`");
   CLI::Option* plain =

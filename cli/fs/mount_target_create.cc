@@ -3,12 +3,16 @@
 #include <memory>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/connection/access_notice.h"
 #include "cli/connection/efs_command.h"
+#include "cli/fs/access_options.h"
+#include "cli/fs/address_type.h"
 #include "cli/fs/mount_targets.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
+#include "cli/output/notice.h"
 #include "common/assign_or_return.h"
 #include "control/resources/network.h"
 
@@ -18,7 +22,8 @@ namespace {
 struct NewMountTargetOptions : EfsOptions {
   std::string file_system;
   std::string zone;
-  std::string address;
+  std::vector<std::string> addresses;
+  std::string address_type;
   std::string access_point;
   std::vector<std::string> security_groups;
 };
@@ -38,7 +43,14 @@ absl::Status MakeOne(EfsCalls& calls, const NewMountTargetOptions& options, cons
   const auto subnet = SubnetOf(calls.network(), options.zone);
   if (!subnet.ok()) return subnet.status();
   boost::json::object request = {{"FileSystemId", id}, {"SubnetId", *subnet}};
-  if (!options.address.empty()) request["IpAddress"] = options.address;
+  for (const std::string& address : options.addresses) {
+    if (address.empty()) continue;
+    const char* const field = absl::StrContains(address, ':') ? "Ipv6Address" : "IpAddress";
+    if (!request.emplace(field, address).second)
+      return absl::InvalidArgumentError("--address: a mount target has one address of each family");
+  }
+  if (request.contains("Ipv6Address")) request["IpAddressType"] = AddressTypeOfTarget(request);
+  if (!options.address_type.empty()) request["IpAddressType"] = options.address_type;
   if (!options.access_point.empty()) request["AccessPointId"] = options.access_point;
   if (!groups.empty()) request["SecurityGroups"] = groups;
   return calls.Call("CreateMountTarget", request).status();
@@ -50,7 +62,8 @@ absl::Status Create(EfsCalls& calls, const NewMountTargetOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(const auto groups, FindSecurityGroups(calls, options.security_groups));
   absl::StatusOr<boost::json::array> targets;
   if (options.zone.empty()) {
-    targets = MakeMountTargets(calls, *id, IdOf(options.access_point), groups);
+    targets =
+        MakeMountTargets(calls, *id, IdOf(options.access_point), groups, options.address_type);
   } else {
     if (absl::Status made = MakeOne(calls, options, *id, groups); !made.ok()) return made;
     WarnIfZoneIsUnserved(calls, options.zone);
@@ -63,6 +76,10 @@ absl::Status Create(EfsCalls& calls, const NewMountTargetOptions& options) {
   } else {
     PrintMountLines(calls, options.zone.empty() ? OnlyAvailable(*targets) : *targets);
     PrintInheritedAccessNotice(calls, *id);
+    // Rules that were written for IPv4 do not admit the clients of a new IPv6 address.
+    const auto has_ipv6 = [](const auto& target) { return !TextOf(target, "Ipv6Address").empty(); };
+    if (std::ranges::any_of(*targets, has_ipv6))
+      PrintNotice(AccessSummaryOf(calls, *id).value_or(""));
   }
   return absl::OkStatus();
 }
@@ -75,8 +92,12 @@ void AddMountTargetCreateCommand(CLI::App& mount_target, int* exit_code) {
       "create", "Create a mount target in one zone, or in every zone that has none");
   create->add_option("file-system", options->file_system, "Id or name")->required();
   CLI::Option* zone = create->add_option("--zone", options->zone, "Only in this zone");
-  create->add_option("--address", options->address, "A free address of the zone's subnet")
+  create
+      ->add_option("--address", options->addresses,
+                   "A free address of the zone's subnet; repeat it for the other family")
+      ->allow_extra_args(false)
       ->needs(zone);
+  AddAddressTypeOption(*create, &options->address_type);
   create
       ->add_option("--access-point", options->access_point,
                    "Serve only this access point (fsap-...) at the address, even without TLS")

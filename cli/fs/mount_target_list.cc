@@ -2,7 +2,9 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
+#include "absl/strings/str_join.h"
 #include "cli/connection/efs_command.h"
+#include "cli/fs/address_type.h"
 #include "cli/input/command.h"
 #include "cli/output/table.h"
 
@@ -26,7 +28,7 @@ absl::Status List(EfsCalls& calls, const ListMountTargetsOptions& options) {
   Table table({"ID", "ZONE", "ADDRESS", "STATE", "ACCESS POINT"});
   for (const boost::json::value& each : *all) {
     table.Add({TextOf(each, "MountTargetId"), TextOf(each, "AvailabilityZoneName"),
-               TextOf(each, "IpAddress"), TextOf(each, "LifeCycleState"),
+               absl::StrJoin(AddressesOfTarget(each), ","), TextOf(each, "LifeCycleState"),
                TextOf(each, "AccessPointId")});
   }
   table.Print();

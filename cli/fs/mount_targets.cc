@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "cli/connection/efs_command.h"
+#include "cli/fs/address_type.h"
 #include "cli/host/floating_addresses.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/mount_line.h"
@@ -57,14 +58,16 @@ absl::Status MoveConflictingTargets(EfsCalls& calls, const json::array& targets,
                                     const pb::FrontEndsResult& list) {
   const std::set<std::string> conflicts = control::ConflictingAddresses(list);
   for (const json::value& target : targets) {
-    const std::string address = TextOf(target, "IpAddress");
+    const std::vector<std::string> addresses = AddressesOfTarget(target);
+    const auto taken = std::ranges::find_first_of(addresses, conflicts);
     const auto* subnet = control::SubnetIn(calls.network(), TextOf(target, "AvailabilityZoneName"));
-    if (IsServedTarget(target) || !conflicts.contains(address) || subnet == nullptr) continue;
-    PrintNotice(absl::StrCat("warning: ", address,
+    if (IsServedTarget(target) || taken == addresses.end() || subnet == nullptr) continue;
+    const std::string& cidr = control::RangeOf(*subnet, FamilyOf(*taken));
+    PrintNotice(absl::StrCat("warning: ", *taken,
                              " is in use by another machine. Keep DHCP and other machines out of ",
-                             subnet->cidr, "."));
+                             cidr, "."));
     const auto moved = control::MoveMountTarget(calls.records(), calls.account(),
-                                                TextOf(target, "MountTargetId"), subnet->cidr);
+                                                TextOf(target, "MountTargetId"), cidr);
     if (moved.ok()) continue;
     return {moved.status().code(),
             absl::StrCat(TextOf(target, "FileSystemId"), " cannot be mounted yet: ",
@@ -85,7 +88,7 @@ void WarnOfUnservedTargets(const json::array& targets, const char* why) {
     std::fprintf(stderr,
                  "warning: mount target %s in %s cannot be mounted yet: %s. Until then, mount "
                  "another zone's address. See `openefs cluster status`.\n",
-                 TextOf(target, "IpAddress").c_str(),
+                 AddressesOfTarget(target).front().c_str(),
                  EscapeUnprintable(TextOf(target, "AvailabilityZoneName")).c_str(), why);
   }
 }
@@ -155,12 +158,22 @@ absl::StatusOr<json::array> FindSecurityGroups(EfsCalls& calls,
 
 absl::StatusOr<json::array> MakeMountTargets(EfsCalls& calls, const std::string& id,
                                              const std::string& access_point,
-                                             const json::array& security_groups) {
+                                             const json::array& security_groups,
+                                             const std::string& address_type) {
   const auto existing = ListMountTargets(calls, id, access_point);
   if (!existing.ok()) return existing.status();
   const auto file_system = calls.ReadFileSystem(id);
   if (!file_system.ok()) return file_system.status();
+  OPENEFS_RETURN_IF_ERROR(CheckAddressType(calls.network(), file_system->zone(), address_type));
   std::set<std::string> served;
+  for (const json::value& target : *existing) {
+    if (!address_type.empty() && AddressTypeOfTarget(target) != address_type) {
+      return absl::FailedPreconditionError(
+          absl::StrCat(TextOf(target, "MountTargetId"), " is ", AddressTypeOfTarget(target),
+                       ", and the type of a mount target cannot change: unmount its clients and "
+                       "delete it first"));
+    }
+  }
   for (const json::value& target : *existing) {
     served.insert(TextOf(target, "SubnetId"));
     if (security_groups.empty()) continue;
@@ -174,6 +187,7 @@ absl::StatusOr<json::array> MakeMountTargets(EfsCalls& calls, const std::string&
     json::object request = {{"FileSystemId", id}, {"SubnetId", subnet.id}};
     if (!access_point.empty()) request["AccessPointId"] = access_point;
     if (!security_groups.empty()) request["SecurityGroups"] = security_groups;
+    if (!address_type.empty()) request["IpAddressType"] = address_type;
     const auto made = calls.Call("CreateMountTarget", request);
     if (!made.ok()) return made.status();
   }
@@ -205,10 +219,11 @@ void PrintMountLines(EfsCalls& calls, const json::array& mount_targets, bool tls
   for (const json::value& target : mount_targets) {
     const std::string access_point = TextOf(target, "AccessPointId");
     const std::string suffix(absl::StripPrefix(access_point, "fsap"));
-    SafePrintf(
-        "%s  %s%s%s\n", TextOf(target, "AvailabilityZoneName"),
-        MountLine(TextOf(target, "IpAddress"), calls.network().nfs_port, tls, directory + suffix),
-        access_point.empty() ? "" : "  # ", access_point);
+    for (const std::string& address : AddressesOfTarget(target)) {
+      SafePrintf("%s  %s%s%s\n", TextOf(target, "AvailabilityZoneName"),
+                 MountLine(address, calls.network().nfs_port, tls, directory + suffix),
+                 access_point.empty() ? "" : "  # ", access_point);
+    }
   }
   std::fflush(stdout);
   WarnOfUnreachableRanges(calls.metadata());

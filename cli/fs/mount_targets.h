@@ -19,9 +19,11 @@ absl::StatusOr<boost::json::array> FindSecurityGroups(EfsCalls& calls,
 // another machine has their address. `access_point`: the one that they lead to; empty: the whole
 // file system. Returns them as the API describes them. If only some are served, it warns of the
 // others on standard error. All of them get `security_groups`, unless that is empty.
+// `address_type` is the API's IpAddressType; empty: the default.
 absl::StatusOr<boost::json::array> MakeMountTargets(EfsCalls& calls, const std::string& id,
                                                     const std::string& access_point = "",
-                                                    const boost::json::array& security_groups = {});
+                                                    const boost::json::array& security_groups = {},
+                                                    const std::string& address_type = "");
 
 boost::json::array OnlyAvailable(const boost::json::array& mount_targets);
 

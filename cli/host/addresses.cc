@@ -1,7 +1,5 @@
 #include "cli/host/addresses.h"
 
-#include <ifaddrs.h>
-#include <net/if.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -9,7 +7,7 @@
 
 #include <algorithm>
 #include <climits>
-#include <functional>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -18,6 +16,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/host_port.h"
+#include "common/interface_list.h"
+#include "common/ip_range.h"
 
 namespace openefs::cli {
 namespace {
@@ -29,18 +29,8 @@ std::string ToText(const sockaddr* address, socklen_t length) {
   return told ? host : "";
 }
 
-void ForEachAddress(
-    const std::function<void(const ifaddrs& entry, const std::string& address)>& visit) {
-  ifaddrs* all = nullptr;
-  if (::getifaddrs(&all) != 0) return;
-  const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(all, &::freeifaddrs);
-  for (const ifaddrs* entry = all; entry != nullptr; entry = entry->ifa_next) {
-    if (entry->ifa_addr == nullptr) continue;
-    const int family = entry->ifa_addr->sa_family;
-    if (family != AF_INET && family != AF_INET6) continue;
-    const socklen_t length = family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
-    visit(*entry, ToText(entry->ifa_addr, length));
-  }
+std::vector<InterfaceAddress> OwnAddresses() {
+  return ListInterfaceAddresses().value_or(std::vector<InterfaceAddress>());
 }
 
 // Nothing is sent: the kernel only says which way packets would go.
@@ -56,11 +46,7 @@ std::string SourceTowards(const addrinfo& peer) {
 }
 
 absl::StatusOr<std::string> FindOnlyAddress() {
-  std::vector<std::string> found;
-  ForEachAddress([&](const ifaddrs& entry, const std::string& address) {
-    const bool outside = (entry.ifa_flags & IFF_LOOPBACK) == 0 && (entry.ifa_flags & IFF_UP) != 0;
-    if (outside && entry.ifa_addr->sa_family == AF_INET) found.push_back(address);
-  });
+  const std::vector<std::string> found = OutsideAddresses();
   if (found.size() == 1) return found.front();
   return absl::FailedPreconditionError(absl::StrCat(
       found.empty() ? "this host has no address that others could reach"
@@ -90,6 +76,14 @@ bool HasLocalAddress(const std::string& address) {
   return is_bound;
 }
 
+std::vector<std::string> OutsideAddresses() {
+  std::map<IpFamily, std::vector<std::string>> found;
+  for (const InterfaceAddress& each : OwnAddresses()) {
+    if (each.is_up && !each.is_loopback) found[FamilyOf(each.address)].push_back(each.address);
+  }
+  return found.empty() ? std::vector<std::string>() : found.begin()->second;
+}
+
 absl::StatusOr<std::string> FindOwnAddress(const std::string& peer) {
   if (peer.empty()) return FindOnlyAddress();
   const std::string host = HostIn(peer);
@@ -99,11 +93,12 @@ absl::StatusOr<std::string> FindOwnAddress(const std::string& peer) {
   if (::getaddrinfo(host.c_str(), PortIn(peer).c_str(), &hints, &found) != 0) {
     return absl::UnavailableError(absl::StrCat(host, ": cannot resolve this host name"));
   }
-  const addrinfo* chosen = found;
-  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
-    if (chosen->ai_family != AF_INET && each->ai_family == AF_INET) chosen = each;
+  std::string own;
+  for (const int family : {AF_INET, AF_INET6}) {
+    for (const addrinfo* each = found; each != nullptr && own.empty(); each = each->ai_next) {
+      if (each->ai_family == family) own = SourceTowards(*each);
+    }
   }
-  const std::string own = SourceTowards(*chosen);
   ::freeaddrinfo(found);
   if (!own.empty()) return own;
   return absl::UnavailableError(absl::StrCat(peer, ": no route from this host"));
@@ -117,19 +112,19 @@ std::vector<std::string> NamesOfServer(const std::string& address, std::vector<s
       std::ranges::all_of(std::string_view(own), fits_dns)) {
     names.emplace_back(own);
   }
-  if (address != "0.0.0.0") names.push_back(address);
-  ForEachAddress([&](const ifaddrs& entry, const std::string& found) {
-    if (address == "0.0.0.0" && entry.ifa_addr->sa_family == AF_INET) names.push_back(found);
-  });
+  if (address != "0.0.0.0" && address != "::") names.push_back(address);
+  for (const InterfaceAddress& each : OwnAddresses()) {
+    const bool is_ipv4 = FamilyOf(each.address) == IpFamily::kIpv4;
+    if (address == "::" || (address == "0.0.0.0" && is_ipv4)) names.push_back(each.address);
+  }
   return names;
 }
 
 std::string FindInterface(const std::string& address) {
-  std::string name;
-  ForEachAddress([&](const ifaddrs& entry, const std::string& found) {
-    if (found == address && (entry.ifa_flags & IFF_LOOPBACK) == 0) name = entry.ifa_name;
-  });
-  return name;
+  for (const InterfaceAddress& each : OwnAddresses()) {
+    if (each.address == address && !each.is_loopback) return each.interface;
+  }
+  return "";
 }
 
 }  // namespace openefs::cli

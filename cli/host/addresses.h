@@ -25,11 +25,14 @@ std::string MetricsAddress(Role role, const std::string& host, int nth = 0);
 // Whether a server could listen on this numeric address.
 bool HasLocalAddress(const std::string& address);
 
+// The addresses at which others could reach this host: those of IPv4, or if it has none, of IPv6.
+std::vector<std::string> OutsideAddresses();
+
 // The address of this host from which packets go to `peer` (host:port); with "": the only address
 // that others can reach. FAILED_PRECONDITION: there are several, which the line names, or none.
 absl::StatusOr<std::string> FindOwnAddress(const std::string& peer);
 
-// By which clients may call a server that listens on `address`, which may be "0.0.0.0": addresses,
+// By which clients may call a server that listens on `address`, which may be a wildcard: addresses,
 // "localhost" and the host's name, after the given `names`.
 std::vector<std::string> NamesOfServer(const std::string& address, std::vector<std::string> names);
 

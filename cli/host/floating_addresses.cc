@@ -13,6 +13,7 @@
 #include "control/records/system_client.h"
 #include "control/records/typed_records.h"
 #include "control/status/front_end_list.h"
+#include "metadata/client/mount_addresses.h"
 #include "proto/efs_keys.h"
 #include "server/exports/host_addresses.h"
 #include "server/exports/standby_zones.h"
@@ -51,10 +52,10 @@ std::string ChooseFloatingInterface(const HostOptions& options, const RoleConfig
 void ReportZonesWithoutFailover(const RoleConfig& front_end, const control::Network& network) {
   const std::string& interface = front_end.mount_target_interface;
   for (const control::Subnet& subnet : network.subnets) {
-    if (subnet.zone == front_end.az || nfs4::IsOnLink(interface, subnet.cidr)) continue;
-    const std::string why = interface.empty()
-                                ? "it has no mount_target_interface"
-                                : subnet.cidr + " is outside the network of " + interface;
+    const std::string& cidr = subnet.cidr.empty() ? subnet.ipv6_cidr : subnet.cidr;
+    if (subnet.zone == front_end.az || nfs4::IsOnLink(interface, cidr)) continue;
+    const std::string why = interface.empty() ? "it has no mount_target_interface"
+                                              : cidr + " is outside the network of " + interface;
     std::fprintf(
         stderr, "note: this host cannot take over the mount targets of %s if that zone fails: %s\n",
         EscapeUnprintable(subnet.zone).c_str(), EscapeUnprintable(why).c_str());
@@ -91,7 +92,7 @@ void WarnOfUnreachableRange(const RoleConfig& front_end, const std::vector<Subne
   for (const SubnetConfig& range : subnets) {
     pb::EfsNetwork::Subnet subnet;
     subnet.set_zone(range.az);
-    subnet.set_cidr(range.cidr);
+    metadata::SetRange(range.cidr, /*is_routed=*/false, subnet);
     WarnIfUnreachable(list, subnet);
   }
 }

@@ -6,12 +6,14 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "cli/host/addresses.h"
 #include "cli/output/mount_line.h"
 #include "common/address_pool.h"
 #include "common/assign_or_return.h"
 #include "common/clock.h"
 #include "common/host_port.h"
+#include "common/ip_range.h"
 #include "common/name_cache.h"
 #include "common/return_if_error.h"
 #include "common/stop_signal.h"
@@ -23,12 +25,27 @@ namespace {
 constexpr size_t kMaxHostNameBytes = 250;
 constexpr size_t kMaxLabelBytes = 63;
 
-// Debian's library cannot serve metrics on IPv6.
-bool IsIpv4(const std::string& text) {
-  return IsNumericAddress(text) && text.find(':') == std::string::npos;
+bool IsIpv4Address(const std::string& address) { return FamilyOf(address) == IpFamily::kIpv4; }
+
+bool IsLoopbackAddress(const std::string& address) {
+  return address.starts_with("127.") || address == "::1";
 }
 
-bool IsIpv4Loopback(const std::string& address) { return address.starts_with("127."); }
+// As the kernel prints it, since addresses are compared as text.
+std::string CanonicalAddress(const std::string& text) {
+  const std::string plain(absl::StripSuffix(absl::StripPrefix(text, "["), "]"));
+  if (!IsNumericAddress(plain)) return text;
+  const std::string block = IpRange::Parse(plain)->ToString();
+  return block.substr(0, block.find('/'));
+}
+
+// With an IPv4 address, the host listens on IPv4 alone unless an operator asks for more.
+std::string WildcardFor(const std::string& name) {
+  std::vector<std::string> found = ResolveHostName(name).value_or(std::vector<std::string>());
+  std::erase_if(found, IsLoopbackAddress);
+  if (found.empty()) found = OutsideAddresses();
+  return !found.empty() && std::ranges::none_of(found, IsIpv4Address) ? "::" : "0.0.0.0";
+}
 
 // RFC 1123 2.1. A last label of digits is a mistyped address.
 bool IsHostName(const std::string& text) {
@@ -63,15 +80,15 @@ ResolvedAddresses AwaitOwnName(const HostOptions& options, const std::string& na
 absl::Status CheckOwnName(const HostOptions& options, const std::string& name,
                           const std::string& bind) {
   OPENEFS_ASSIGN_OR_RETURN(std::vector<std::string> found, AwaitOwnName(options, name));
-  std::erase_if(found, [](const std::string& address) { return !IsIpv4(address); });
-  if (found.empty()) return absl::InvalidArgumentError(name + " has no IPv4 address");
+  if (bind == "0.0.0.0" && std::ranges::none_of(found, IsIpv4Address))
+    return absl::InvalidArgumentError(name + " has no IPv4 address: add --bind ::");
   if (std::ranges::count(found, bind) > 0) return absl::OkStatus();
   const std::string resolves = absl::StrCat(name, " resolves to ", found.front(), " here");
-  if (std::ranges::all_of(found, IsIpv4Loopback)) {
+  if (std::ranges::all_of(found, IsLoopbackAddress)) {
     if (!IsAnyAddress(bind)) {
-      return absl::FailedPreconditionError(
-          absl::StrCat(resolves, ", where nothing would listen with --bind ", bind,
-                       ": correct its line in /etc/hosts, or bind 0.0.0.0"));
+      return absl::FailedPreconditionError(absl::StrCat(
+          resolves, ", where nothing would listen with --bind ", bind,
+          ": correct its line in /etc/hosts, or bind ", IsIpv4Address(bind) ? "0.0.0.0" : "::"));
     }
     std::fprintf(stderr,
                  "warning: %s. Other hosts and clients must resolve it to an address of this host "
@@ -93,9 +110,9 @@ absl::StatusOr<std::string> ChooseHostAddress(const HostOptions& options,
   const auto is_specific = [](const std::string& host) {
     return !host.empty() && !IsAnyAddress(host);
   };
-  std::string address = options.address;
+  std::string address = CanonicalAddress(options.address);
   if (is_specific(present) && (address.empty() || peer.empty())) address = present;
-  if (address.empty() && is_specific(options.bind)) address = options.bind;
+  if (address.empty() && is_specific(options.bind)) address = CanonicalAddress(options.bind);
   if (address.empty()) {
     OPENEFS_ASSIGN_OR_RETURN(address, FindOwnAddress(peer));
   }
@@ -106,12 +123,12 @@ absl::StatusOr<std::string> ChooseHostAddress(const HostOptions& options,
 
 std::string ChooseBindAddress(const HostOptions& options, const std::vector<HostRole>& roles,
                               const std::string& address) {
-  if (!options.bind.empty()) return options.bind;
+  if (!options.bind.empty()) return CanonicalAddress(options.bind);
   for (const HostRole& role : roles) {
     const std::string bound = BoundHost(role.config);
-    if (AdvertisedHost(role.config) == address && IsIpv4(bound)) return bound;
+    if (AdvertisedHost(role.config) == address && IsNumericAddress(bound)) return bound;
   }
-  return IsNumericAddress(address) ? address : "0.0.0.0";
+  return IsNumericAddress(address) ? address : WildcardFor(address);
 }
 
 absl::Status CheckHostAddress(const HostOptions& options, const std::string& address,
@@ -120,16 +137,21 @@ absl::Status CheckHostAddress(const HostOptions& options, const std::string& add
     return absl::InvalidArgumentError(address +
                                       " names no host: pass it to --bind to listen everywhere");
   }
-  if (!IsIpv4(address) && !IsHostName(address)) {
+  if (!IsNumericAddress(address) && !IsHostName(address)) {
     return absl::InvalidArgumentError(
-        address + " is not usable: a host needs a name or a numeric IPv4 address, without a port");
+        address + " is not usable: a host needs a name or a numeric address, without a port");
   }
-  if (!IsIpv4(bind)) {
-    return absl::InvalidArgumentError(bind + " is not usable: --bind takes a numeric IPv4 address");
+  if (IpRange::Parse("fe80::/10")->Contains(address))
+    return absl::InvalidArgumentError(
+        address + " is link-local: a host needs a global or unique local address");
+  if (!IsNumericAddress(bind)) {
+    return absl::InvalidArgumentError(bind + " is not usable: --bind takes a numeric address");
   }
+  if (bind == "0.0.0.0" && !IsIpv4Address(address))
+    return absl::InvalidArgumentError("0.0.0.0 does not include " + address + ": use --bind ::");
   // A configuration may be written before the network is ready.
   if (options.no_start) return absl::OkStatus();
-  if (!IsIpv4(address)) return CheckOwnName(options, address, bind);
+  if (!IsNumericAddress(address)) return CheckOwnName(options, address, bind);
   if (options.bind.empty() && bind != address && !HasLocalAddress(address)) {
     std::fprintf(stderr, "warning: %s is not an address of this host and must lead to it\n",
                  address.c_str());

@@ -36,7 +36,8 @@ std::set<std::string> GivenFlags(const CLI::App& command) {
 void AddBindOption(CLI::App& command, HostOptions* options) {
   command
       .add_option("--bind", options->bind,
-                  "IPv4 address to listen on, or 0.0.0.0 for all. Default: the host's address, and "
+                  "Address to listen on: 0.0.0.0 for all of IPv4, :: for all of both families. "
+                  "Default: the host's address, and "
                   "all for a name")
       ->check(CheckUtf8Option);
 }

@@ -46,7 +46,8 @@ void MergeMembers(const std::vector<MetadataNodeConfig>& members, RoleConfig& co
 RoleConfig MovedConfig(RoleConfig config, const std::string& host_bound, const HostMove& move) {
   const std::string bound = BoundHost(config);
   // An operator has chosen to keep this role private, or to serve it everywhere.
-  const bool stays = bound != host_bound && (bound == "127.0.0.1" || IsAnyAddress(bound));
+  const bool stays =
+      bound != host_bound && (bound == "127.0.0.1" || bound == "::1" || IsAnyAddress(bound));
   // Left out, `host` follows the advertised address. Any other value is the operator's.
   if (config.host == HostIn(config.calls_advertise)) config.host.clear();
   if (!stays) Rebind(bound, move.bind, config);

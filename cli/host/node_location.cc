@@ -39,8 +39,7 @@ absl::Status RegisterOwnLocation(metadata::RecordStore& records, const RoleConfi
   }
   if (!own.ok()) return own.status();
   // By default `host` comes from calls_listen, which a front-end or control node does not use.
-  const bool is_named =
-      !config.host.empty() && !config.calls_advertise.starts_with(config.host + ":");
+  const bool is_named = !config.host.empty() && config.host != HostIn(config.calls_advertise);
   pb::NodeLocation location;
   location.set_az(ToValidUtf8(config.az));
   location.set_host(ToValidUtf8(is_named ? config.host : *own));

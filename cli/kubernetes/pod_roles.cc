@@ -21,12 +21,17 @@
 namespace openefs::cli {
 namespace {
 
-HostOptions HostOfPod(const std::string& zone = "") {
+HostOptions HostOfPod() {
   HostOptions host;
-  host.az = zone;
-  host.bind = "0.0.0.0";
   host.data_dir = kPodStateDirectory;
   host.config_dir = host.data_dir + "/config";
+  return host;
+}
+
+HostOptions HostOfPod(const PodOptions& options, const std::string& zone) {
+  HostOptions host = HostOfPod();
+  host.az = zone;
+  host.bind = options.has_ipv6_service ? "::" : "0.0.0.0";
   return host;
 }
 
@@ -76,6 +81,7 @@ void AddPodOptions(CLI::App& command, PodOptions* options) {
       ->required();
   command.add_flag("--mirror", options->has_mirror,
                    "Mirror the metadata on the first disk, which its container must mount");
+  command.add_flag("--ipv6", options->has_ipv6_service, "The pod's Service has an IPv6 address");
 }
 
 std::string StatefulSetOf(const PodOptions& options) {
@@ -92,7 +98,7 @@ const HostRole* FindPodRole(const std::vector<HostRole>& roles, const std::strin
 }
 
 HostRole NewPodRole(const PodOptions& options, const std::string& zone, Role role) {
-  HostRole made = NewHostRole(HostOfPod(zone), {}, options.pod, role, RoleName(role));
+  HostRole made = NewHostRole(HostOfPod(options, zone), {}, options.pod, role, RoleName(role));
   if (role == Role::kMetadata) made.config.data_dir = absl::StrCat(kPodStateDirectory, "/metadata");
   if (NeedsRootKey(role)) made.config.root_key_file = kPodRootKeyFile;
   return made;
@@ -100,8 +106,8 @@ HostRole NewPodRole(const PodOptions& options, const std::string& zone, Role rol
 
 HostRole NewPodDataNode(const PodOptions& options, const std::string& zone, size_t nth) {
   const std::string& disk = options.disks[nth];
-  HostRole made = NewHostRole(HostOfPod(zone), {}, options.pod, Role::kDataNode, "datanode-" + disk,
-                              static_cast<int>(nth));
+  HostRole made = NewHostRole(HostOfPod(options, zone), {}, options.pod, Role::kDataNode,
+                              "datanode-" + disk, static_cast<int>(nth));
   made.config.data_dir = absl::StrCat("/disks/", disk, "/openefs");
   return made;
 }

@@ -25,6 +25,7 @@ struct PodOptions {
   std::string pod;                 // its name, and its address
   std::vector<std::string> disks;  // each is mounted at /disks/NAME
   bool has_mirror = false;         // the chart of 0.2.0 gives the metadata node no disk
+  bool has_ipv6_service = false;
 };
 void AddPodOptions(CLI::App& command, PodOptions* options);
 std::string StatefulSetOf(const PodOptions& options);

@@ -3,16 +3,20 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace openefs::cli {
 
-std::string MountLine(const std::string& address, int port, bool tls,
-                      const std::string& directory) {
-  return absl::StrCat("mount -t nfs4 -o vers=4.1,proto=tcp,port=", port,
-                      ",rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2,",
-                      "X-mount.mkdir,noresvport", tls ? ",xprtsec=tls " : " ", address,
-                      ":/ /mnt/efs/", directory);
+std::string MountLine(const std::string& address, int port, bool tls, const std::string& directory,
+                      bool needs_ipv6) {
+  // Some shells expand brackets outside quotes.
+  const bool has_brackets = absl::StrContains(address, ':');
+  const std::string source = has_brackets ? "'[" + address + "]:/'" : address + ":/";
+  return absl::StrCat(
+      "mount -t nfs4 -o vers=4.1,proto=", has_brackets || needs_ipv6 ? "tcp6" : "tcp",
+      ",port=", port, ",rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2,",
+      "X-mount.mkdir,noresvport", tls ? ",xprtsec=tls " : " ", source, " /mnt/efs/", directory);
 }
 
 std::string MountDirectoryOf(const std::string& id, const std::string& name) {

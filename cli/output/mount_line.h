@@ -5,10 +5,11 @@
 
 namespace openefs::cli {
 
-// With the options EFS recommends; `address` is an IP address. `tls`: by RFC 9289.
+// With the options EFS recommends; `address` is an IP address or a name. `tls`: by RFC 9289.
+// `needs_ipv6`: the name leads to the server only by IPv6.
 // It makes and uses /mnt/efs/`directory`, so it hides no disk that is mounted below /mnt.
 std::string MountLine(const std::string& address, int port, bool tls = false,
-                      const std::string& directory = "first");
+                      const std::string& directory = "first", bool needs_ipv6 = false);
 
 // A file system's name if that needs no quoting, or else its id. The console does the same.
 std::string MountDirectoryOf(const std::string& id, const std::string& name);

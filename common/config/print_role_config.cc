@@ -1,5 +1,6 @@
 #include "common/config/print_role_config.h"
 
+#include <map>
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -134,6 +135,20 @@ void PrintFrontendKeys(const RoleConfig& config, std::string& text) {
   }
 }
 
+std::string PrintSubnets(const std::vector<SubnetConfig>& subnets) {
+  std::vector<std::string> zones;
+  std::map<std::string, std::vector<std::string>> ranges;
+  for (const SubnetConfig& subnet : subnets) {
+    if (!ranges.contains(subnet.az)) zones.push_back(subnet.az);
+    ranges[subnet.az].push_back(subnet.cidr);
+  }
+  const auto print = [&](std::string* out, const std::string& zone) {
+    const std::vector<std::string>& own = ranges[zone];
+    absl::StrAppend(out, Quoted(zone), ": ", own.size() == 1 ? Quoted(own[0]) : QuotedList(own));
+  };
+  return absl::StrCat("{", absl::StrJoin(zones, ", ", print), "}");
+}
+
 void PrintControlKeys(const RoleConfig& config, std::string& text) {
   if (config.api_listen.empty()) return;
   Line(text, "api_listen", Quoted(config.api_listen));
@@ -141,10 +156,7 @@ void PrintControlKeys(const RoleConfig& config, std::string& text) {
   Line(text, "region", Quoted(config.region));
   if (config.nfs_port != RoleConfig().nfs_port)
     Line(text, "nfs_port", absl::StrCat(config.nfs_port));
-  const auto print = [](std::string* out, const SubnetConfig& subnet) {
-    absl::StrAppend(out, Quoted(subnet.az), ": ", Quoted(subnet.cidr));
-  };
-  Line(text, "subnets", absl::StrCat("{", absl::StrJoin(config.subnets, ", ", print), "}"));
+  Line(text, "subnets", PrintSubnets(config.subnets));
   const auto limits = ListApiLimits(config.api_limits);
   if (limits == ListApiLimits({})) return;
   Line(text, "api_limits",

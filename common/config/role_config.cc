@@ -118,6 +118,18 @@ absl::StatusOr<std::vector<std::string>> ParseRanges(const YAML::Node& node) {
   return ParseList(node, "ranges of addresses", &ParseRange);
 }
 
+absl::StatusOr<std::vector<std::string>> ParseZoneRanges(const YAML::Node& node) {
+  if (!node.IsSequence()) {
+    const absl::StatusOr<std::string> range = ParseRange(node);
+    if (!range.ok()) return range.status();
+    return std::vector{*range};
+  }
+  auto ranges = ParseRanges(node);
+  if (!ranges.ok() || ranges->size() == 1) return ranges;
+  if (ranges->size() == 2 && FamilyOf(ranges->front()) != FamilyOf(ranges->back())) return ranges;
+  return ConfigError(node, "must be one range, or one of IPv4 and one of IPv6");
+}
+
 absl::StatusOr<std::string> ParseServerName(const YAML::Node& node) {
   const std::string name = node.IsScalar() ? node.Scalar() : "";
   if (ParseHost(YAML::Node(name.starts_with("*.") ? name.substr(2) : name)).ok()) return name;
@@ -182,16 +194,16 @@ absl::StatusOr<std::vector<MetadataNodeConfig>> ParseMetadataNodes(const YAML::N
   return nodes;
 }
 
-// {az-a: 10.0.1.0/24, ...}
+// {az-a: 10.0.1.0/24, az-b: [10.0.2.0/24, "fd00:2::100/120"], ...}
 absl::StatusOr<std::vector<SubnetConfig>> ParseSubnets(const YAML::Node& node) {
   if (!node.IsMap()) return ConfigError(node, "must be {zone: range of addresses, ...}");
   std::vector<SubnetConfig> subnets;
   for (const auto& field : node) {
-    const absl::StatusOr<std::string> cidr = ParseRange(field.second);
-    if (!cidr.ok()) return cidr.status();
+    const absl::StatusOr<std::vector<std::string>> cidrs = ParseZoneRanges(field.second);
+    if (!cidrs.ok()) return cidrs.status();
     const absl::StatusOr<std::string> zone = ParseUtf8Text(field.first);
     if (!zone.ok()) return zone.status();
-    subnets.push_back({*zone, *cidr});
+    for (const std::string& cidr : *cidrs) subnets.push_back({*zone, cidr});
   }
   return subnets;
 }
@@ -360,8 +372,8 @@ absl::Status ReadKeys(const YAML::Node& root, RoleConfig& config) {
 // Nodes that others reach by a loopback address are a cluster on one host, for trying it out: each
 // counts as a host of its own there.
 std::string HostOf(const std::string& address) {
-  const std::string host = address.substr(0, address.rfind(':'));
-  const bool loopback = host.starts_with("127.") || host == "localhost" || host == "[::1]";
+  const std::string host = HostIn(address);
+  const bool loopback = host.starts_with("127.") || host == "localhost" || host == "::1";
   return loopback ? "" : host;
 }
 

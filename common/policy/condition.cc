@@ -100,6 +100,7 @@ const ConditionKey kKeys[] = {
     {kEncryptedKey, Type::kBool},
     {kEfsCreateActionKey, Type::kText},
     {kEc2CreateActionKey, Type::kText},
+    {kPassedToServiceKey, Type::kText},
 };
 
 constexpr ConditionOperator kOperators[] = {
@@ -171,6 +172,7 @@ absl::StatusOr<Condition> Condition::Make(const std::string& name, const std::st
     if (!test)
       return refuse("\"" + value + "\" is not a valid value for " + name + " of \"" + key + "\"");
     condition.tests_.push_back(*std::move(test));
+    condition.names_ipv6_ |= op->type == Type::kIp && FamilyOf(value) == IpFamily::kIpv6;
   }
   return condition;
 }
@@ -187,6 +189,11 @@ std::vector<std::string> Condition::ValuesOf(const Request& request) const {
 }
 
 bool Condition::TestsResourceTag() const { return key_name_.starts_with(kResourceTagPrefix); }
+
+bool Condition::MissesFamilyOf(const Request& request) const {
+  return operator_->type == Type::kIp && !names_ipv6_ &&
+         FamilyOf(request.source_ip) == IpFamily::kIpv6;
+}
 
 std::optional<bool> Condition::Holds(const Request& request) const {
   const std::vector<std::string> values = ValuesOf(request);

@@ -27,6 +27,11 @@ class Condition {
 
   bool TestsResourceTag() const;
 
+  // Of IpAddress and NotIpAddress; false for other operators.
+  bool NamesIpv6Range() const { return names_ipv6_; }
+  // Whether it compares an IPv6 client's address with IPv4 ranges alone.
+  bool MissesFamilyOf(const Request& request) const;
+
  private:
   enum class Quantifier { kNone, kAnyValue, kAllValues };
 
@@ -37,6 +42,7 @@ class Condition {
   std::string key_name_;  // in lower case
   Quantifier quantifier_ = Quantifier::kNone;
   bool if_exists_ = false;
+  bool names_ipv6_ = false;
   std::vector<std::function<bool(const std::string&)>> tests_;  // one for each value
 };
 

@@ -16,8 +16,9 @@ struct Opinion {
 
 Opinion Ask(const Policy& policy, const Request& request) {
   Opinion opinion;
+  const bool names_ipv6 = std::ranges::any_of(policy.statements(), &Statement::NamesIpv6Range);
   for (const Statement& statement : policy.statements()) {
-    const Named named = statement.Match(request);
+    const Named named = statement.Match(request, names_ipv6);
     if (named == Named::kNot) continue;
     if (!statement.allows) return {.denies = &statement};
     if (named > opinion.named) {

@@ -31,13 +31,18 @@ bool Statement::MayApply() const {
          std::any_of(actions.patterns.begin(), actions.patterns.end(), MeansOwnService);
 }
 
-Named Statement::Match(const Request& request) const {
+bool Statement::NamesIpv6Range() const {
+  return std::ranges::any_of(conditions, &Condition::NamesIpv6Range);
+}
+
+Named Statement::Match(const Request& request, bool policy_names_ipv6) const {
   const Named named = principals.Name(request.principal);
   if (!unsupported.empty()) {
     return !allows && actions.Match(absl::AsciiStrToLower(request.action)) ? named : Named::kNot;
   }
   const auto holds = [&](const Condition& condition) {
     if (request.is_missing && condition.TestsResourceTag()) return allows;
+    if (condition.MissesFamilyOf(request) && (allows || !policy_names_ipv6)) return !allows;
     return condition.Holds(request).value_or(!allows);
   };
   const bool about_it =

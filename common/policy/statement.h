@@ -49,8 +49,12 @@ struct Statement {
   // False if the statement is only about services or principals that do not exist here.
   bool MayApply() const;
 
-  // kNot also if it is not about this request.
-  Named Match(const Request& request) const;
+  bool NamesIpv6Range() const;
+
+  // kNot also if it is not about this request. A rule that was written for IPv4 admits no IPv6
+  // client: for such a client, a condition with only IPv4 ranges fails in an Allow. In a Deny it
+  // holds, unless some statement of the policy names an IPv6 range.
+  Named Match(const Request& request, bool policy_names_ipv6) const;
 };
 
 }  // namespace openefs::policy

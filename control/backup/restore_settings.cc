@@ -10,6 +10,7 @@
 #include "common/sigv4.h"
 #include "control/groups/group_choice.h"
 #include "control/resources/access_rules.h"
+#include "metadata/client/admission.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -90,6 +91,9 @@ void RestoreFileSystemSettings(const pb::BackupManifest& manifest, const pb::Bac
   if (source.has_lifecycle()) *file_system.mutable_lifecycle() = source.lifecycle();
   *file_system.mutable_lifecycle_order() = source.lifecycle_order();
   file_system.set_automatic_backups(source.automatic_backups());
+  file_system.set_user_groups(source.user_groups());
+  if (source.has_default_quotas() && job.restore().directory().empty())
+    *file_system.mutable_default_quotas() = source.default_quotas();
 
   pb::Throughput& throughput = *file_system.mutable_throughput();
   throughput = source.throughput();
@@ -119,7 +123,9 @@ absl::Status RestoreAccessRules(metadata::RecordStore& records, Draft& draft,
   if (saved.inherited_access().source() != saved.id()) {
     // Release 7d5d84a7 saved only the policy. Without the source, nobody is known to be admitted.
     rules = PolicyRulesOf(saved, job.restore().point().source_region());
-    rules.set_any_client(source.has_value());
+    for (const IpFamily family : kIpFamilies) {
+      if (source) metadata::AdmitAll(family, rules);
+    }
   }
   if (source) {
     OPENEFS_ASSIGN_OR_RETURN(const pb::AccessRules present, ReadAccessRules(records, *source));

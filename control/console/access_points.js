@@ -1,7 +1,7 @@
 // Access points: directories of a file system that look like one of their own.
 import { several } from './format.js';
 import { useLive } from './live.js';
-import { efsCommand } from './mount_commands.js';
+import { addressesOf, efsCommand } from './mount_commands.js';
 import { Copyable, Field, FormDialog, Problem } from './parts.js';
 import { newToken } from './token.js';
 import { html, useState } from './vendor/preact.js';
@@ -85,7 +85,7 @@ function DeleteDialog({ api, point, own, reload, close }) {
       <p>Its files stay. Who has mounted through it goes on until his connection ends.</p>
       ${
         own.length > 0 &&
-        html`<p>Its own addresses go with it: ${own.map((target) => target.IpAddress).join(', ')}.</p>`
+        html`<p>Its own addresses go with it: ${own.flatMap(addressesOf).join(', ')}.</p>`
       }
     <//>
   `;
@@ -131,9 +131,9 @@ export function AccessPoints({ api, id, targets }) {
     () => EVERY_MS,
     [api, id, pages],
   );
-  const address = targets.find(
-    (target) => target.LifeCycleState === 'available' && !target.AccessPointId,
-  )?.IpAddress;
+  const [address] = targets
+    .filter((target) => target.LifeCycleState === 'available' && !target.AccessPointId)
+    .flatMap(addressesOf);
   const common = { api, id, reload: list.reload, close: () => setDialog(null) };
   const points = list.data?.all;
   return html`

@@ -181,8 +181,8 @@ export class Api {
     const query = { FileSystemId: id, WithAccessPoints: true, WithEmptySourceGroups: true };
     return (await this.#list('/mount-targets', 'MountTargets', query)).all;
   };
-  createMountTarget = (id, subnet) =>
-    this.#change('POST', `${EFS}/mount-targets`, { FileSystemId: id, SubnetId: subnet }).catch(
+  createMountTarget = (id, subnet, type) =>
+    this.#change('POST', `${EFS}/mount-targets`, { FileSystemId: id, SubnetId: subnet, IpAddressType: type }).catch(
       nullIf('MountTargetConflict'),
     );
   deleteMountTarget = (id) =>
@@ -299,9 +299,14 @@ export class Api {
       nullIf('ClientNotFound'),
     );
 
-  quotas = (id, token) =>
-    this.#ask('GET', `${OWN}/file-systems/${id}/quotas`, token ? { NextToken: token } : {});
+  quotas = (id, query) => this.#ask('GET', `${OWN}/file-systems/${id}/quotas`, query);
   putQuota = (id, members) => this.#change('PUT', `${OWN}/file-systems/${id}/quotas`, members);
   deleteQuota = (id, quota) =>
     this.#change('DELETE', `${OWN}/file-systems/${id}/quotas`, '', { query: { QuotaId: quota } });
+  putDefaultQuota = (id, members) =>
+    this.#change('PUT', `${OWN}/file-systems/${id}/default-quotas`, members);
+  deleteDefaultQuota = (id, directory) =>
+    this.#change('DELETE', `${OWN}/file-systems/${id}/default-quotas`, '', {
+      query: { Directory: directory },
+    });
 }

@@ -34,18 +34,29 @@ function PerformanceField({ value, change }) {
   return html`<${Select} label="Performance" id="performance" ...${{ value, change, options, hint }} />`;
 }
 
+function AddressTypeField({ value, change }) {
+  const options = [
+    ['', 'IPv4'],
+    ['DUAL_STACK', 'Dual-stack'],
+    ['IPV6_ONLY', 'IPv6 only'],
+  ];
+  return html`<${Select} label="Addresses" id="address-type" ...${{ value, change, options }} />`;
+}
+
 function CreateDialog({ api, caller, close }) {
   const [zone, setZone] = useState('');
   const [performance, setPerformance] = useState('generalPurpose');
   const [choice, setChoice] = useState({ mode: '', mibps: '' });
   const [name, setName] = useState('');
+  const [addressType, setAddressType] = useState('');
+  const hasBothFamilies = caller.AvailabilityZones.some(({ DualStack }) => DualStack);
   const [token] = useState(newToken);
   const submit = async () => {
     const members = { ...modeMembers(choice), AvailabilityZoneName: zone || undefined };
     if (caller.CanEncrypt) members.Encrypted = true;
     if (!zone) members.PerformanceMode = performance;
     const { FileSystemId: id } = await api.createFileSystem(name.trim(), token, members);
-    awaitsAddresses.add(id);
+    awaitsAddresses.set(id, addressType || undefined);
     location.hash = `#/file-systems/${id}`;
   };
   return html`
@@ -62,6 +73,7 @@ function CreateDialog({ api, caller, close }) {
       />
       <${ZoneField} caller=${caller} zone=${zone} change=${setZone} />
       ${!zone && html`<${PerformanceField} value=${performance} change=${setPerformance} />`}
+      ${hasBothFamilies && html`<${AddressTypeField} value=${addressType} change=${setAddressType} />`}
       <${ModeFields} choice=${choice} change=${setChoice} withDefault />
     <//>
   `;

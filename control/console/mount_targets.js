@@ -1,31 +1,43 @@
 // The addresses of a file system, one in each zone, and the commands that mount them.
 import { useLive } from './live.js';
-import { directoryOf, efsCommand, nfsCommand } from './mount_commands.js';
+import { addressesOf, directoryOf, efsCommand, nfsCommand } from './mount_commands.js';
 import { Copyable, LifeCycle, Problem } from './parts.js';
 import { html, useEffect, useState } from './vendor/preact.js';
 
-/** Ids of file systems that were created here and get an address in every zone when they can. */
-export const awaitsAddresses = new Set();
+/** File systems that were created here and get a mount target in every zone when they can: its type by id. */
+export const awaitsAddresses = new Map();
 
 const NFS_PORT = 2049; // the only one that amazon-efs-utils knows
 const ACCESS_MS = 10_000;
 
+const IPV6_TYPES = { DUAL_STACK: 'dual-stack', IPV6_ONLY: 'IPv6 only' };
+
 function Address({ zone, target, command, add }) {
   if (!target) {
+    const addOfType = ([type, label]) => html`
+      ${' '}
+      <button type="button" class="small" onClick=${() => add(type)} aria-label="Add ${label} in ${zone.Name}">
+        Add ${label}
+      </button>
+    `;
     return html`
       <span class="note">
         No address in this zone.${' '}
-        <button type="button" class="small" onClick=${add} aria-label="Add one in ${zone.Name}">
+        <button type="button" class="small" onClick=${() => add()} aria-label="Add one in ${zone.Name}">
           Add one
         </button>
+        ${zone.DualStack && Object.entries(IPV6_TYPES).map(addOfType)}
       </span>
     `;
   }
-  const { IpAddress: address, LifeCycleState: state } = target;
-  if (state === 'available') {
-    return html`<${Copyable} text=${command(address)} what="the command for ${zone.Name}" />`;
+  const { LifeCycleState: state } = target;
+  if (state !== 'available') {
+    return html`<span class="note"><${LifeCycle} state=${state} /> ${addressesOf(target).join(', ')}</span>`;
   }
-  return html`<span class="note"><${LifeCycle} state=${state} /> ${address}</span>`;
+  const line = (address, nth) =>
+    html`<${Copyable} text=${command(address)} what="the ${nth ? 'IPv6 ' : ''}command for ${zone.Name}" />`;
+  const lines = addressesOf(target).map(line);
+  return lines.length === 1 ? lines[0] : html`<div class="commands">${lines}</div>`;
 }
 
 function Choice({ chosen, choose }) {
@@ -121,10 +133,10 @@ export function MountTargets({ api, caller, fileSystem, targets, reload }) {
     client === 'efs'
       ? efsCommand(id, address, null, directoryOf(fileSystem))
       : nfsCommand(address, caller.NfsPort, client === 'tls', directoryOf(fileSystem));
-  const add = async (zones) => {
+  const add = async (zones, type) => {
     setError(null);
     try {
-      for (const zone of zones) await api.createMountTarget(id, zone.SubnetId);
+      for (const zone of zones) await api.createMountTarget(id, zone.SubnetId, type);
     } catch (problem) {
       setError(problem);
     }
@@ -134,7 +146,8 @@ export function MountTargets({ api, caller, fileSystem, targets, reload }) {
   const ownZones = caller.AvailabilityZones.filter((zone) => !only || zone.Name === only);
   const available = fileSystem.LifeCycleState === 'available';
   useEffect(() => {
-    if (available && awaitsAddresses.delete(id)) add(ownZones);
+    const type = awaitsAddresses.get(id);
+    if (available && awaitsAddresses.delete(id)) add(ownZones, type);
   }, [id, available]);
   const line = (zone) => html`
     <li class="zone-line" key=${zone.Name}>
@@ -145,7 +158,7 @@ export function MountTargets({ api, caller, fileSystem, targets, reload }) {
           (target) => target.SubnetId === zone.SubnetId && !target.AccessPointId,
         )}
         command=${command}
-        add=${() => add([zone])}
+        add=${(type) => add([zone], type)}
       />
     </li>
   `;

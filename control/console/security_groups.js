@@ -1,5 +1,6 @@
 // The security groups of a file system's mount targets, and the account's groups with their rules.
 import { useLive } from './live.js';
+import { addressesOf } from './mount_commands.js';
 import {
   Checkbox,
   ConfirmButton,
@@ -35,7 +36,7 @@ function AttachDialog({ api, target, groups, attached, reload, close }) {
       change=${(on) => setChosen(on ? [...chosen, groupId] : chosen.filter((id) => id !== groupId))}
     />
   `;
-  const title = `Security groups of ${target.IpAddress}`;
+  const title = `Security groups of ${addressesOf(target)[0]}`;
   return html`
     <${FormDialog} action="Save" ready=${chosen.length > 0} ...${{ title, submit, close }}>
       <div>${groups.map(option)}</div>
@@ -70,7 +71,7 @@ function RuleDialog({ api, group, reload, close }) {
     [`IpPermissions.1.${sourceField(source.trim())}`]: source.trim(),
   };
   const submit = () => api.ec2('AuthorizeSecurityGroupIngress', rule).then(reload);
-  const hint = 'A CIDR block such as 10.0.0.0/16, or the id of a security group.';
+  const hint = 'A CIDR block such as 10.0.0.0/16 or fd00:1::/64, or the id of a security group.';
   return html`
     <${FormDialog} title="Allow NFS in ${group.groupName}" action="Add" ...${{ submit, close }}>
       <${Field} label="Source" id="source" value=${source} change=${setSource} hint=${hint} />
@@ -154,14 +155,14 @@ export function SecurityGroups({ api, targets }) {
   const common = { api, reload, ...data };
   const nameOf = (id) => data.groups.find((group) => group.groupId === id)?.groupName ?? id;
   const columns = [
-    ['Address', (target) => target.IpAddress],
+    ['Address', (target) => addressesOf(target).join(', ')],
     ['Zone', (target) => target.AvailabilityZoneName],
     ['Security groups', (target) => data.attached[target.MountTargetId]?.map(nameOf).join(', ')],
   ];
   const actions = (target) => html`
     <${DialogButton}
       label="Change"
-      about="the groups of ${target.IpAddress}"
+      about="the groups of ${addressesOf(target)[0]}"
       ...${{ ...common, target, dialog: AttachDialog }}
     />
   `;

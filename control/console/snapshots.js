@@ -73,7 +73,7 @@ function CopyDialog({ api, id, snapshot, close }) {
   const submit = async () => {
     const members = { SnapshotId: snapshot.SnapshotId };
     const { FileSystemId: copy } = await api.copyFileSystem(id, name.trim(), token, members);
-    awaitsAddresses.add(copy);
+    awaitsAddresses.set(copy, undefined);
     location.hash = `#/file-systems/${copy}`;
   };
   const title = `Copy ${snapshot.Name} to a new file system`;

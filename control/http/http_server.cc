@@ -29,6 +29,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "common/ip_range.h"
 #include "common/log.h"
 #include "common/metrics/metrics.h"
 #include "common/mutex.h"
@@ -506,8 +507,8 @@ void Engine::Adopt(tcp::socket socket) {
   if (!gone) socket.set_option(tcp::no_delay(true), gone);
   if (!gone) socket.non_blocking(true, gone);
   if (gone) return;
-  const auto connection =
-      std::make_shared<Connection>(this, std::move(socket), peer.address().to_string());
+  const auto connection = std::make_shared<Connection>(this, std::move(socket),
+                                                       WithoutMapping(peer.address().to_string()));
   Line& line = LineOf(State::kIdle);
   connection->standing.place = line.insert(line.end(), connection);
   ++connections_;

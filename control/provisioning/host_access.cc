@@ -12,6 +12,7 @@
 #include "common/return_if_error.h"
 #include "control/resources/access_rules.h"
 #include "metadata/client/admission.h"
+#include "metadata/client/mount_addresses.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -23,17 +24,24 @@ std::optional<pb::EfsFileSystem> FindFirstFileSystem(Draft& draft) {
   return draft.Find<pb::EfsFileSystem>(efs_keys::FileSystem(efs_keys::kUsualAccount, id));
 }
 
-bool AdmitsAnonymousRoot(const pb::AccessRules::Policy& attached) {
+bool AdmitsAnonymousRoot(const pb::AccessRules::Policy& attached, IpFamily family) {
   policy::Request mount;
   mount.resource =
       policy::FileSystemArn(attached.region(), attached.account(), attached.file_system());
-  mount.source_ip = "192.0.2.1";  // RFC 5737: it stands for an address that no policy names
+  // RFC 5737 and 3849: they stand for addresses that no policy names.
+  mount.source_ip = family == IpFamily::kIpv4 ? "192.0.2.1" : "2001:db8::1";
   mount.secure_transport = true;  // anybody can use TLS
   mount.via_mount_target = true;
   policy::AddResourceTags(attached.tags(), &mount.context);
   return policy::DecideMount(mount, {},
                              policy::Policy::Load(policy::Kind::kFileSystem, attached.text()))
       .root;
+}
+
+bool PoliciesAdmitAnonymousRoot(const pb::EfsFileSystem& file_system, const pb::EfsNetwork& network,
+                                IpFamily family) {
+  return std::ranges::all_of(PolicyRulesOf(file_system, network.region()).policies(),
+                             [&](const auto& each) { return AdmitsAnonymousRoot(each, family); });
 }
 
 // By key. Those that are missing or damaged are left out: front-ends admit nobody then.
@@ -58,22 +66,27 @@ void AddOpenFileSystems(Draft& draft, const std::vector<pb::EfsMountTarget>& tar
   }
   auto groups = LookUpRecords<pb::EfsSecurityGroup>(draft, group_keys);
   auto file_systems = LookUpRecords<pb::EfsFileSystem>(draft, file_system_keys);
-  const auto admits_all = [&](const pb::EfsSecurityGroup::Rule& rule) {
-    return metadata::CoversNfs(rule, static_cast<uint16_t>(network.nfs_port())) &&
-           std::ranges::count(rule.cidrs(), "0.0.0.0/0") > 0;
-  };
-  for (const pb::EfsMountTarget& target : targets) {
-    const auto is_open = [&](const std::string& id) {
+  const auto is_open = [&](const pb::EfsMountTarget& target, const pb::EfsFileSystem& fs,
+                           IpFamily family) {
+    const auto admits_all = [&](const pb::EfsSecurityGroup::Rule& rule) {
+      return metadata::CoversNfs(rule, static_cast<uint16_t>(network.nfs_port())) &&
+             std::ranges::count(rule.cidrs(), AllAddresses(family)) > 0;
+    };
+    const auto has_such_rule = [&](const std::string& id) {
       return std::ranges::any_of(groups[efs_keys::SecurityGroup(target.account(), id)].ingress(),
                                  admits_all);
     };
+    return std::ranges::any_of(target.security_groups(), has_such_rule) &&
+           !metadata::InheritsClients(fs, target, family) &&
+           PoliciesAdmitAnonymousRoot(fs, network, family);
+  };
+  for (const pb::EfsMountTarget& target : targets) {
     const auto& fs = file_systems[efs_keys::FileSystem(target.account(), target.file_system())];
-    if (fs.id().empty() || std::ranges::none_of(target.security_groups(), is_open)) continue;
-    if (metadata::InheritsClients(fs, target) && !fs.inherited_access().rules().any_client())
-      continue;
-    if (open.size() < kMostOpenFileSystems &&
-        std::ranges::all_of(PolicyRulesOf(fs, network.region()).policies(), AdmitsAnonymousRoot))
-      open.insert(fs.id());
+    for (const std::string& address : metadata::AddressesOf(target)) {
+      if (!fs.id().empty() && open.size() < kMostOpenFileSystems &&
+          is_open(target, fs, FamilyOf(address)))
+        open.insert(fs.id());
+    }
   }
 }
 
@@ -97,9 +110,9 @@ absl::StatusOr<std::string> FindOpenFirstFileSystem(metadata::RecordStore& recor
   Draft draft(records, /*again=*/false);
   const auto first = FindFirstFileSystem(draft);
   const auto network = draft.Find<pb::EfsNetwork>(efs_keys::Network()).value_or(pb::EfsNetwork());
-  const bool is_open =
-      first && IsServedAtHostAddresses(draft, *first) && !metadata::InheritsClients(*first) &&
-      std::ranges::all_of(PolicyRulesOf(*first, network.region()).policies(), AdmitsAnonymousRoot);
+  const bool is_open = first && IsServedAtHostAddresses(draft, *first) &&
+                       !metadata::InheritsClients(*first) &&
+                       PoliciesAdmitAnonymousRoot(*first, network, IpFamily::kIpv4);
   if (absl::IsDataLoss(draft.status())) return "";  // front-ends admit nobody then
   OPENEFS_RETURN_IF_ERROR(draft.status());
   return is_open ? first->id() : "";

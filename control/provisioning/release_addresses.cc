@@ -1,6 +1,7 @@
 // Releasing addresses: that of a mount target that was deleted rests before another one is served
 // there. A front-end that has not heard of the deletion would show its clients, which may be
 // another account's, the files of the old one.
+#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "control/records/draft.h"
 #include "control/scheduler/job.h"
 #include "metadata/client/each_record.h"
+#include "metadata/client/mount_addresses.h"
 #include "metadata/client/record_store.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
@@ -73,7 +75,11 @@ absl::Status Release(metadata::RecordStore& records, const std::string& key,
     const std::string next = draft.FindText(efs_keys::Address(address));
     if (next.empty()) return true;  // an API server of an earlier build has freed it
     if (auto mount_target = draft.Find<pb::EfsMountTarget>(next)) {
-      mount_target->set_address_rests(false);
+      const auto rests = [&](const std::string& other) {
+        return other != address && !draft.FindText(efs_keys::RestingAddress(other)).empty();
+      };
+      mount_target->set_address_rests(
+          std::ranges::any_of(metadata::AddressesOf(*mount_target), rests));
       draft.Put(next, *mount_target);
     } else {
       draft.Remove(efs_keys::Address(address));

@@ -11,10 +11,14 @@
 namespace openefs::control {
 
 void BeginInheritingAccess(pb::EfsFileSystem& destination) {
-  const bool limits_clients = metadata::InheritsClients(destination);
+  const pb::EfsFileSystem before = destination;
+  const bool limits_clients = metadata::InheritsClients(before);
   pb::InheritedAccess& inherited = *destination.mutable_inherited_access();
   if (!limits_clients) inherited.clear_source();  // no source has admitted these clients
-  inherited.mutable_rules()->set_any_client(!limits_clients);
+  for (const IpFamily family : kIpFamilies) {
+    if (!metadata::InheritsClients(before, {}, family))
+      metadata::AdmitAll(family, *inherited.mutable_rules());
+  }
   inherited.mutable_rules()->clear_snapshot_directory_disabled();
   inherited.set_clients_overridden(false);
   inherited.set_policies_overridden(!destination.policy().empty());

@@ -22,33 +22,45 @@ namespace {
 // As many as a security group has members. Further clients are not admitted.
 constexpr int kMaxAdmittedBlocks = 1'000;
 
-void AdmitBlocks(const google::protobuf::RepeatedPtrField<std::string>& blocks,
-                 pb::AccessRules& rules) {
+using Blocks = google::protobuf::RepeatedPtrField<std::string>;
+
+void AdmitBlocks(const Blocks& blocks, pb::AccessRules& rules) {
   std::set<std::string> known(rules.clients().begin(), rules.clients().end());
   for (const std::string& block : blocks) {
-    if (block == "0.0.0.0/0") rules.set_any_client(true);  // mount targets have only IPv4
+    const IpFamily family = FamilyOf(block);
+    if (block == AllAddresses(family)) metadata::AdmitAll(family, rules);
+    if (metadata::AdmitsAll(rules, family)) continue;
     if (rules.clients_size() < kMaxAdmittedBlocks && known.insert(block).second)
       rules.add_clients(block);
   }
-  if (rules.any_client()) rules.clear_clients();
+}
+
+Blocks AdmittedBlocks(const pb::AccessRules& rules) {
+  Blocks blocks = rules.clients();
+  if (rules.any_client()) *blocks.Add() = AllAddresses(IpFamily::kIpv4);
+  return blocks;
 }
 
 // Two CIDR blocks are nested or disjoint, so an intersection consists of whole blocks.
-google::protobuf::RepeatedPtrField<std::string> BlocksWithin(const pb::AccessRules& inner,
-                                                             const pb::AccessRules& outer) {
-  if (outer.any_client()) return inner.clients();
+Blocks BlocksWithin(const pb::AccessRules& inner, const pb::AccessRules& outer) {
   std::vector<IpRange> ranges;
-  for (const std::string& block : outer.clients()) {
+  for (const std::string& block : AdmittedBlocks(outer)) {
     if (const auto range = IpRange::Parse(block)) ranges.push_back(*range);
   }
-  google::protobuf::RepeatedPtrField<std::string> within;
-  for (const std::string& block : inner.clients()) {
+  Blocks within;
+  for (const std::string& block : AdmittedBlocks(inner)) {
     const auto range = IpRange::Parse(block);
     if (range &&
         std::ranges::any_of(ranges, [&](const IpRange& each) { return each.Contains(*range); }))
       *within.Add() = block;
   }
   return within;
+}
+
+bool InheritsClientsOfAnyFamily(const pb::EfsFileSystem& copy, const pb::EfsMountTarget& target) {
+  return std::ranges::any_of(kIpFamilies, [&](IpFamily family) {
+    return metadata::InheritsClients(copy, target, family);
+  });
 }
 
 void AdmitSecurityGroups(Draft& draft, const std::string& account, const std::set<std::string>& ids,
@@ -123,7 +135,7 @@ absl::StatusOr<pb::AccessRules> ReadAccessRules(metadata::RecordStore& records,
   std::set<std::string> limited_groups;  // of mount targets that admit only inherited clients
   const auto collect = [&](const pb::EfsMountTarget& target) {
     if (!target.access_point().empty()) return;  // its clients see only a part
-    auto& groups = metadata::InheritsClients(file_system, target) ? limited_groups : own_groups;
+    auto& groups = InheritsClientsOfAnyFamily(file_system, target) ? limited_groups : own_groups;
     groups.insert(target.security_groups().begin(), target.security_groups().end());
   };
   OPENEFS_RETURN_IF_ERROR(ForEachIndexedRecord<pb::EfsMountTarget>(
@@ -136,10 +148,13 @@ absl::StatusOr<pb::AccessRules> ReadAccessRules(metadata::RecordStore& records,
   pb::AccessRules rules = PolicyRulesOf(file_system, ToValidUtf8(network.region()));
   pb::AccessRules limited;
   const bool at_hosts = IsServedAtHostAddresses(draft, file_system);
-  (metadata::InheritsClients(file_system) ? limited : rules).set_any_client(at_hosts);
+  for (const IpFamily family : kIpFamilies) {
+    const bool is_limited = metadata::InheritsClients(file_system, {}, family);
+    if (at_hosts) metadata::AdmitAll(family, is_limited ? limited : rules);
+  }
   AdmitSecurityGroups(draft, account, own_groups, port, rules);
   AdmitSecurityGroups(draft, account, limited_groups, port, limited);
-  AdmitBlocks(IntersectAccessRules(limited, file_system.inherited_access().rules()).clients(),
+  AdmitBlocks(AdmittedBlocks(IntersectAccessRules(limited, file_system.inherited_access().rules())),
               rules);
   rules.set_no_mount_targets(!at_hosts && file_system.mount_targets() == 0);
 
@@ -153,7 +168,6 @@ absl::StatusOr<pb::AccessRules> ReadAccessRules(metadata::RecordStore& records,
 
 pb::AccessRules IntersectAccessRules(const pb::AccessRules& a, const pb::AccessRules& b) {
   pb::AccessRules both;
-  both.set_any_client(a.any_client() && b.any_client());
   both.set_no_mount_targets(a.no_mount_targets() || b.no_mount_targets());
   both.set_snapshot_directory_disabled(a.snapshot_directory_disabled() ||
                                        b.snapshot_directory_disabled());

@@ -46,7 +46,9 @@ struct Subnet {
   std::string id;       // "subnet-" and 17 hex digits
   std::string zone;     // as data nodes and front-ends name it: "az-1"
   std::string zone_id;  // "use1-az1"
-  std::string cidr;     // its pool of addresses: "127.1.0.0/16"
+  // Its pools of addresses, of which one may be empty.
+  std::string cidr;            // "127.1.0.0/16"
+  std::string ipv6_cidr = {};  // "fd00:1::100/120"
 };
 struct Network {
   std::string region;  // "us-east-1"

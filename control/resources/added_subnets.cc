@@ -5,10 +5,15 @@
 #include "absl/strings/str_cat.h"
 #include "common/address_pool.h"
 #include "control/records/draft.h"
+#include "metadata/client/mount_addresses.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
 namespace {
+
+bool IsSameZoneAndFamily(const ZoneSubnet& one, const ZoneSubnet& other) {
+  return one.zone == other.zone && FamilyOf(one.cidr) == FamilyOf(other.cidr);
+}
 
 absl::Status CheckSubnetFits(const std::vector<ZoneSubnet>& existing, const ZoneSubnet& subnet) {
   const auto is_same = [&](const ZoneSubnet& other) {
@@ -18,12 +23,16 @@ absl::Status CheckSubnetFits(const std::vector<ZoneSubnet>& existing, const Zone
   const AddressPool pool(subnet.cidr);
   if (pool.size() == 0) {
     return absl::InvalidArgumentError(
-        subnet.cidr + " has no address for a mount target: use an IPv4 range of /29 or larger");
+        absl::StrCat(subnet.cidr, " has no address for a mount target: use ",
+                     FamilyOf(subnet.cidr) == IpFamily::kIpv4
+                         ? "an IPv4 range of /29 or larger"
+                         : "a global or unique local IPv6 range of /125 or larger"));
   }
   for (const ZoneSubnet& other : existing) {
-    if (other.zone == subnet.zone) {
-      return absl::InvalidArgumentError(absl::StrCat(other.zone, " already has the subnet ",
-                                                     other.cidr, ", and a zone can have only one"));
+    if (IsSameZoneAndFamily(other, subnet)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(other.zone, " already has the subnet ", other.cidr,
+                       ", and a zone can have only one of each address family"));
     }
     const AddressPool taken(other.cidr);
     if (taken.size() > 0 && (taken.Contains(pool.At(0)) || pool.Contains(taken.At(0)))) {
@@ -41,16 +50,13 @@ pb::EfsNetwork::Subnet& SubnetRecordIn(pb::EfsNetwork& record, const std::string
   return *record.add_subnets();
 }
 
-void SetRange(const Subnet& subnet, bool is_routed, pb::EfsNetwork::Subnet& record) {
-  const bool is_same = record.cidr() == subnet.cidr;
-  if (!is_same && !record.cidr().empty() &&
-      std::ranges::count(record.replaced_cidrs(), record.cidr()) == 0)
-    record.add_replaced_cidrs(record.cidr());
-  record.set_routed(is_routed || (is_same && record.routed()));
-  record.set_id(subnet.id);
-  record.set_zone(subnet.zone);
-  record.set_zone_id(subnet.zone_id);
-  record.set_cidr(subnet.cidr);
+void ReplaceRange(const std::string& cidr, bool is_routed, pb::EfsNetwork::Subnet& record) {
+  const IpFamily family = FamilyOf(cidr);
+  const std::string old = metadata::RangeOf(record, family);
+  if (old != cidr && !old.empty() && std::ranges::count(record.replaced_cidrs(), old) == 0)
+    record.add_replaced_cidrs(old);
+  metadata::SetRange(cidr, is_routed || (old == cidr && metadata::IsRouted(record, family)),
+                     record);
 }
 
 }  // namespace
@@ -73,37 +79,33 @@ absl::Status AddSubnets(metadata::RecordStore& records, const std::string& clust
     auto added = draft.Find<pb::EfsNetwork>(efs_keys::AddedSubnets()).value_or(pb::EfsNetwork());
     std::vector<ZoneSubnet> existing;
     for (const pb::EfsNetwork* record : {&network, &added}) {
-      for (const auto& subnet : record->subnets())
-        existing.push_back({subnet.zone(), subnet.cidr()});
+      for (const auto& subnet : record->subnets()) {
+        for (const std::string& cidr : metadata::RangesOf(subnet))
+          existing.push_back({subnet.zone(), cidr});
+      }
     }
     std::erase_if(existing, [&](const ZoneSubnet& old) {
-      return change.replaces && std::ranges::count(subnets, old.zone, &ZoneSubnet::zone) > 0;
+      return change.replaces && std::ranges::any_of(subnets, [&](const ZoneSubnet& each) {
+               return IsSameZoneAndFamily(each, old);
+             });
     });
     valid = CheckNewSubnets(existing, subnets);
     if (!valid.ok()) return false;
     const Network named = MakeNetwork(cluster_id, network.region(), subnets, /*nfs_port=*/0);
-    for (const Subnet& subnet : named.subnets) {
-      pb::EfsNetwork::Subnet& record = SubnetRecordIn(network, subnet.zone);
-      SetRange(subnet, change.is_routed, record);
-      SubnetRecordIn(added, subnet.zone) = record;
+    for (const ZoneSubnet& range : subnets) {
+      const Subnet& subnet = *SubnetIn(named, range.zone);
+      pb::EfsNetwork::Subnet& record = SubnetRecordIn(network, range.zone);
+      record.set_id(subnet.id);
+      record.set_zone(subnet.zone);
+      record.set_zone_id(subnet.zone_id);
+      ReplaceRange(range.cidr, change.is_routed, record);
+      SubnetRecordIn(added, range.zone) = record;
     }
     draft.Put(efs_keys::Network(), network);
     draft.Put(efs_keys::AddedSubnets(), added);
     return true;
   });
   return decided.ok() ? valid : decided;
-}
-
-Network WithAddedSubnets(Network configured, const pb::EfsNetwork& added) {
-  for (const pb::EfsNetwork::Subnet& subnet : added.subnets()) {
-    const auto own = std::ranges::find(configured.subnets, subnet.zone(), &Subnet::zone);
-    if (own == configured.subnets.end()) {
-      configured.subnets.push_back({subnet.id(), subnet.zone(), subnet.zone_id(), subnet.cidr()});
-    } else if (Supersedes(subnet, own->cidr)) {
-      own->cidr = subnet.cidr();
-    }
-  }
-  return configured;
 }
 
 }  // namespace openefs::control

@@ -12,7 +12,7 @@
 namespace openefs::control {
 
 // INVALID_ARGUMENT: one of `added` has no usable address, overlaps another range, or its zone has
-// another range. Repeating a subnet of `existing` is allowed. Pure.
+// another range of its family. Repeating a subnet of `existing` is allowed. Pure.
 absl::Status CheckNewSubnets(std::vector<ZoneSubnet> existing,
                              const std::vector<ZoneSubnet>& added);
 
@@ -24,9 +24,5 @@ struct SubnetChange {
 // Adds all of them or none. Idempotent and blocking. Errors as above and as ReadNetwork's.
 absl::Status AddSubnets(metadata::RecordStore& records, const std::string& cluster_id,
                         const std::vector<ZoneSubnet>& subnets, SubnetChange change = {});
-
-// `added` is the record efs_keys::AddedSubnets. A zone keeps the range that `configured` gives it,
-// unless that was replaced.
-Network WithAddedSubnets(Network configured, const pb::EfsNetwork& added);
 
 }  // namespace openefs::control

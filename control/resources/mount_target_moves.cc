@@ -7,6 +7,7 @@
 #include "common/address_pool.h"
 #include "common/random.h"
 #include "control/records/typed_records.h"
+#include "metadata/client/mount_addresses.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -25,6 +26,14 @@ std::string FindUnrecordedAddress(Draft& draft, const AddressPool& pool) {
   return "";
 }
 
+void KeepAddress(Draft& draft, const std::string& address, const pb::EfsMountTarget& old,
+                 pb::EfsMountTarget& moved) {
+  draft.PutText(efs_keys::Address(address), efs_keys::MountTarget(moved.account(), moved.id()));
+  moved.set_address_rests(!draft.FindText(efs_keys::RestingAddress(address)).empty());
+  if (old.state() == pb::EFS_AVAILABLE || std::ranges::count(old.served_addresses(), address) > 0)
+    moved.add_served_addresses(address);
+}
+
 }  // namespace
 
 absl::StatusOr<pb::EfsMountTarget> MoveMountTarget(metadata::RecordStore& records,
@@ -38,17 +47,24 @@ absl::StatusOr<pb::EfsMountTarget> MoveMountTarget(metadata::RecordStore& record
     const auto old = draft.Find<pb::EfsMountTarget>(old_key);
     if (!old) return absl::NotFoundError(id + " was deleted or moved meanwhile");
     moved = *old;
-    moved.set_address(FindUnrecordedAddress(draft, AddressPool(cidr)));
-    if (moved.address().empty())
-      return absl::ResourceExhaustedError(cidr + " has no other free address");
+    const std::string address = FindUnrecordedAddress(draft, AddressPool(cidr));
+    if (address.empty()) return absl::ResourceExhaustedError(cidr + " has no other free address");
+    metadata::SetAddress(address, moved);
     moved.set_id("fsmt-" + digits);
     moved.set_network_interface("eni-" + digits);
     moved.set_state(pb::EFS_CREATING);
     moved.clear_address_rests();
+    moved.clear_served_addresses();
     draft.Remove(old_key);
-    draft.PutText(efs_keys::RestingAddress(old->address()), old_key);
+    for (const std::string& former : metadata::AddressesOf(*old)) {
+      if (FamilyOf(former) == FamilyOf(address)) {
+        draft.PutText(efs_keys::RestingAddress(former), old_key);
+      } else {
+        KeepAddress(draft, former, *old, moved);
+      }
+    }
     draft.Create(new_key, moved);
-    draft.AddText(efs_keys::Address(moved.address()), new_key);
+    draft.AddText(efs_keys::Address(address), new_key);
     draft.PutText(efs_keys::MountTargetIn(moved.file_system(), moved.access_point(), moved.zone()),
                   new_key);
     draft.PutText(efs_keys::SecurityGroupUse(account), digits);

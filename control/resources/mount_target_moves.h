@@ -11,7 +11,8 @@
 namespace openefs::control {
 
 // Replaces it by one with a new id and the same security groups, at a free address of `cidr`.
-// Clients of the old address lose their mount. RESOURCE_EXHAUSTED: no address is free.
+// An address of the other family stays. Clients of the old address lose their mount.
+// RESOURCE_EXHAUSTED: no address is free.
 absl::StatusOr<pb::EfsMountTarget> MoveMountTarget(metadata::RecordStore& records,
                                                    const std::string& account,
                                                    const std::string& id, const std::string& cidr);

@@ -7,12 +7,14 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/ip_range.h"
 #include "control/resources/action.h"
 #include "metadata/client/record_store.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::control {
 
+// A zone may have one of each family.
 struct ZoneSubnet {
   std::string zone;  // as data nodes and front-ends name it
   std::string cidr;  // its pool of addresses
@@ -25,8 +27,14 @@ Network MakeNetwork(const std::string& cluster_id, const std::string& region,
 // Null: the network has no subnet in this zone.
 const Subnet* SubnetIn(const Network& network, const std::string& zone);
 
-// Whether a subnet of efs_keys::AddedSubnets holds although a configuration names this range.
-bool Supersedes(const pb::EfsNetwork::Subnet& added, const std::string& configured_cidr);
+// Empty if it has none of this family.
+const std::string& RangeOf(const Subnet& subnet, IpFamily family);
+// All ranges of all zones.
+std::vector<ZoneSubnet> RangesOf(const Network& network);
+
+// `added` is the record efs_keys::AddedSubnets. A zone keeps the range that `configured` gives it,
+// unless that was replaced.
+Network WithAddedSubnets(const Network& configured, const pb::EfsNetwork& added);
 
 absl::Status PublishNetwork(metadata::RecordStore& records, const Network& network);
 // NOT_FOUND: no API server was ever started.

@@ -12,6 +12,8 @@
 #include "control/resources/access_rules.h"
 #include "control/resources/export_policy.h"
 #include "control/resources/security_groups.h"
+#include "metadata/client/admission.h"
+#include "metadata/client/mount_addresses.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -117,9 +119,12 @@ std::string WhoCanMountText(const pb::AccessRules& rules, bool is_replica) {
         rules.no_mount_targets() ? "it has no mount target." : "its mount targets admit nobody.");
   }
   const int named = std::min(clients.size(), kMostNamedNetworks);
-  std::string text = rules.any_client() ? "Any client that reaches it" : "Clients in ";
-  text += absl::StrJoin(clients.begin(), clients.begin() + named, ", ");
-  if (named < clients.size()) absl::StrAppend(&text, " and ", clients.size() - named, " more");
+  std::string text = "Any client that reaches it";
+  if (!rules.any_client() || (named > 0 && !metadata::AdmitsAll(rules, IpFamily::kIpv6))) {
+    text = absl::StrCat("Clients in ", rules.any_client() ? "0.0.0.0/0, " : "",
+                        absl::StrJoin(clients.begin(), clients.begin() + named, ", "));
+    if (named < clients.size()) absl::StrAppend(&text, " and ", clients.size() - named, " more");
+  }
   const ExportOptions options = CombinedExportOptions(rules);
   const bool is_exact = !options.has_other_statements;
   absl::StrAppend(&text, " can mount it",
@@ -129,6 +134,24 @@ std::string WhoCanMountText(const pb::AccessRules& rules, bool is_replica) {
                   is_exact ? "" : " as far as its policy allows");
   if (options.root_squash) return text + ", and root is squashed.";
   return text + (is_exact ? ", also as root." : ".");
+}
+
+// A client that mounts by name may choose an address at which nobody is admitted.
+absl::StatusOr<std::string> ClosedFamiliesText(metadata::RecordStore& records,
+                                               const std::string& file_system,
+                                               const pb::AccessRules& rules) {
+  if (!rules.any_client() && rules.clients().empty()) return "";
+  std::set<IpFamily> closed;
+  OPENEFS_RETURN_IF_ERROR(ForEachIndexedRecord<pb::EfsMountTarget>(
+      records, efs_keys::MountTargetsOf(file_system), [&](const pb::EfsMountTarget& target) {
+        if (!target.access_point().empty()) return;
+        for (const std::string& address : metadata::AddressesOf(target))
+          closed.insert(FamilyOf(address));
+      }));
+  if (rules.any_client()) closed.erase(IpFamily::kIpv4);
+  for (const std::string& block : rules.clients()) closed.erase(FamilyOf(block));
+  if (closed.empty()) return "";
+  return absl::StrCat(" Its ", FamilyName(*closed.begin()), " addresses admit nobody.");
 }
 
 }  // namespace
@@ -156,7 +179,9 @@ absl::StatusOr<std::string> SummarizeAccess(metadata::RecordStore& records,
   OPENEFS_ASSIGN_OR_RETURN(const pb::AccessRules rules, ReadAccessRules(records, file_system));
   OPENEFS_ASSIGN_OR_RETURN(const auto of_access_points,
                            records.List(efs_keys::MountTargetsOf(file_system.id()) + "~", "", 1));
-  return WhoCanMountText(rules, file_system.replication_destination()) +
+  OPENEFS_ASSIGN_OR_RETURN(const std::string closed,
+                           ClosedFamiliesText(records, file_system.id(), rules));
+  return WhoCanMountText(rules, file_system.replication_destination()) + closed +
          (of_access_points.records.empty()
               ? ""
               : " The mount targets of its access points may admit other clients.");

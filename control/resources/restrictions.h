@@ -14,7 +14,7 @@ namespace openefs::control {
 
 // What is empty stays as it is.
 struct Restrictions {
-  std::vector<std::string> networks;  // IPv4 CIDR blocks
+  std::vector<std::string> networks;  // CIDR blocks
   std::optional<bool> read_only;
   std::optional<bool> root_squash;
 

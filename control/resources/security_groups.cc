@@ -60,6 +60,19 @@ std::optional<pb::EfsSecurityGroup> FindSecurityGroup(Draft& records, const std:
   return group;
 }
 
+void OpenDefaultGroupToIpv6(Draft& records, const std::string& account) {
+  auto group = FindSecurityGroup(records, account, DefaultSecurityGroupId(account));
+  if (!group || group->used_with_ipv6()) return;
+  group->set_used_with_ipv6(true);
+  pb::EfsSecurityGroup::Rule rule = DefaultGroup(account).ingress(0);
+  if (group->ingress_size() == 1 &&
+      group->ingress(0).SerializeAsString() == rule.SerializeAsString()) {
+    rule.set_cidrs(0, AllAddresses(IpFamily::kIpv6));
+    *group->add_ingress() = rule;
+  }
+  records.Put(efs_keys::SecurityGroup(account, group->id()), *group);
+}
+
 std::string OwnSecurityGroupId(const std::string& file_system) {
   return "sg-" + file_system.substr(file_system.find('-') + 1);
 }

@@ -19,6 +19,11 @@ using metadata::DefaultSecurityGroupId;
 std::optional<pb::EfsSecurityGroup> FindSecurityGroup(Draft& records, const std::string& account,
                                                       const std::string& id);
 
+// Call it when a mount target with an IPv6 address gets the default group. The first time, the
+// group gets a rule for ::/0, unless a user has changed its rules. If it had that rule from the
+// start, a script that revokes 0.0.0.0/0 would leave it open.
+void OpenDefaultGroupToIpv6(Draft& records, const std::string& account);
+
 // Of the group that `openefs fs update --allow` makes. While it exists, the file system's mount
 // targets get it instead of the default group.
 std::string OwnSecurityGroupId(const std::string& file_system);

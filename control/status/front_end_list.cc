@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "common/address_pool.h"
 #include "control/records/system_client.h"
+#include "metadata/client/mount_addresses.h"
 
 namespace openefs::control {
 
@@ -39,13 +40,19 @@ std::string WhyRangeIsUnreachable(const pb::FrontEndsResult& list,
   for (const pb::FrontEnd& each : list.front_ends()) {
     if (each.az() == subnet.zone()) networks.insert(each.networks().begin(), each.networks().end());
   }
-  const auto has_range = [&](const auto& each) {
-    return AddressPool(subnet.cidr()).IsWithin(each);
-  };
-  if (subnet.routed() || networks.empty() || std::ranges::any_of(networks, has_range)) return "";
-  return absl::StrCat("The range of mount targets in ", subnet.zone(), ", ", subnet.cidr(),
-                      ", is outside the hosts' network ", absl::StrJoin(networks, " and "),
-                      ", so clients cannot reach it without a route.");
+  if (networks.empty()) return "";
+  for (const std::string& cidr : metadata::RangesOf(subnet)) {
+    const IpFamily family = FamilyOf(cidr);
+    std::set<std::string> own = networks;
+    std::erase_if(own, [&](const std::string& each) { return FamilyOf(each) != family; });
+    const auto has_range = [&](const auto& each) { return AddressPool(cidr).IsWithin(each); };
+    if (metadata::IsRouted(subnet, family) || std::ranges::any_of(own, has_range)) continue;
+    return absl::StrCat("The range of mount targets in ", subnet.zone(), ", ", cidr,
+                        ", is outside the hosts' network ",
+                        absl::StrJoin(own.empty() ? networks : own, " and "),
+                        ", so clients cannot reach it without a route.");
+  }
+  return "";
 }
 
 std::set<std::string> ConflictingAddresses(const pb::FrontEndsResult& list) {

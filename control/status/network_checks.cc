@@ -7,6 +7,7 @@
 #include "control/status/front_end_list.h"
 #include "control/status/health_checks.h"
 #include "control/status/phrases.h"
+#include "metadata/client/mount_addresses.h"
 #include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
@@ -33,12 +34,15 @@ void HealthChecks::CheckMountAddresses() {
          "give the zone unused addresses of that network with --replace; if a router leads to "
          "the range, repeat it with --routed"});
   }
+  const std::set<std::string> conflicts = ConflictingAddresses(seen_.front_ends);
   for (const pb::EfsMountTarget& target : seen_.conflicting_targets) {
     std::string move = "openefs mount-target create " + target.file_system();
     if (!target.access_point().empty()) move += " --access-point " + target.access_point();
     if (target.account() != efs_keys::kUsualAccount) move += " --account " + target.account();
+    std::vector<std::string> addresses = metadata::AddressesOf(target);
+    std::erase_if(addresses, [&](const auto& address) { return !conflicts.contains(address); });
     Degrade(absl::StrCat("Mount target ", target.id(), " is not served, because another machine ",
-                         "has its address ", target.address(), "."),
+                         "has its address ", absl::StrJoin(addresses, " and "), "."),
             {move, "it takes another address; keep DHCP and other machines out of the range"});
   }
 }

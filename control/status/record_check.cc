@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "control/resources/security_groups.h"
+#include "metadata/client/mount_addresses.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -75,9 +76,13 @@ class Checker {
     ++mount_targets_[one.file_system()];
     if (!one.access_point().empty()) ++mount_targets_[one.access_point()];
     expected_[efs_keys::MountTargetIn(one.file_system(), one.access_point(), one.zone())] = key;
-    expected_[efs_keys::Address(one.address())] = key;
+    std::string resting;  // one is enough
+    for (const std::string& address : metadata::AddressesOf(one)) {
+      expected_[efs_keys::Address(address)] = key;
+      if (!records_.contains(resting)) resting = efs_keys::RestingAddress(address);
+    }
     Require(key, efs_keys::FileSystem(one.account(), one.file_system()));
-    if (one.address_rests()) Require(key, efs_keys::RestingAddress(one.address()));
+    if (one.address_rests()) Require(key, resting);
   }
 
   void TakeAccessPoint(const std::string& key, const pb::EfsAccessPoint& one) {

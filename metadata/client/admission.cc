@@ -23,10 +23,27 @@ bool CoversNfs(const pb::EfsSecurityGroup::Rule& rule, uint16_t port) {
          (rule.protocol() == "tcp" && (covers(port) || covers(kStandardPort)));
 }
 
-bool InheritsClients(const pb::EfsFileSystem& file_system, const pb::EfsMountTarget& target) {
+bool AdmitsAll(const pb::AccessRules& rules, IpFamily family) {
+  if (family == IpFamily::kIpv4) return rules.any_client();
+  return std::ranges::count(rules.clients(), AllAddresses(family)) > 0;
+}
+
+void AdmitAll(IpFamily family, pb::AccessRules& rules) {
+  auto& blocks = *rules.mutable_clients();
+  const auto is_covered = [&](const std::string& block) { return FamilyOf(block) == family; };
+  blocks.erase(std::remove_if(blocks.begin(), blocks.end(), is_covered), blocks.end());
+  if (family == IpFamily::kIpv4) {
+    rules.set_any_client(true);
+  } else {
+    rules.add_clients(AllAddresses(family));
+  }
+}
+
+bool InheritsClients(const pb::EfsFileSystem& file_system, const pb::EfsMountTarget& target,
+                     IpFamily family) {
   if (!file_system.has_inherited_access() || target.default_group_named()) return false;
   const pb::InheritedAccess& inherited = file_system.inherited_access();
-  if (inherited.clients_overridden() || inherited.rules().any_client()) return false;
+  if (inherited.clients_overridden() || AdmitsAll(inherited.rules(), family)) return false;
   return std::ranges::all_of(target.security_groups(), [&](const std::string& id) {
     return id == DefaultSecurityGroupId(target.account());
   });

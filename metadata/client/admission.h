@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "common/ip_range.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::metadata {
@@ -19,7 +20,12 @@ bool CoversNfs(const pb::EfsSecurityGroup::Rule& rule, uint16_t port);
 
 // Whether a copy admits only its source's clients at `target`. Naming security groups ends that.
 // An empty `target` stands for the hosts' own addresses, or for a mount target yet to be created.
-bool InheritsClients(const pb::EfsFileSystem& file_system, const pb::EfsMountTarget& target = {});
+bool InheritsClients(const pb::EfsFileSystem& file_system, const pb::EfsMountTarget& target = {},
+                     IpFamily family = IpFamily::kIpv4);
+
+// Whether the rules admit every client of this family.
+bool AdmitsAll(const pb::AccessRules& rules, IpFamily family);
+void AdmitAll(IpFamily family, pb::AccessRules& rules);
 
 // Whether its source's policies apply to a copy.
 bool InheritsPolicies(const pb::EfsFileSystem& file_system);

@@ -115,8 +115,11 @@ ldns_pkt_rcode AnswerQuestion(const ldns_rr* question, const std::string& client
   std::string record = absl::StrCat(found.domain, " ", kNegativeTtlSeconds, " IN SOA ",
                                     found.domain, " . 1 3600 600 86400 ", kNegativeTtlSeconds);
   ldns_pkt_section section = LDNS_SECTION_AUTHORITY;
-  if (found.kind == Resolution::kFound && asks_for(LDNS_RR_TYPE_A)) {
+  if (!found.address.empty() && asks_for(LDNS_RR_TYPE_A)) {
     record = absl::StrCat(name.get(), " ", kAddressTtlSeconds, " IN A ", found.address);
+    section = LDNS_SECTION_ANSWER;
+  } else if (!found.ipv6_address.empty() && asks_for(LDNS_RR_TYPE_AAAA)) {
+    record = absl::StrCat(name.get(), " ", kAddressTtlSeconds, " IN AAAA ", found.ipv6_address);
     section = LDNS_SECTION_ANSWER;
   } else if (found.kind == Resolution::kApex && asks_for(LDNS_RR_TYPE_SOA)) {
     section = LDNS_SECTION_ANSWER;

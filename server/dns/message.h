@@ -11,8 +11,10 @@ namespace openefs::dns {
 struct Resolution {
   enum Kind { kFound, kApex, kNoSuchName, kOtherDomain, kUnavailable };
   Kind kind = kUnavailable;
-  std::string domain = {};   // the served domain that contains the name
-  std::string address = {};  // IPv4, with kFound
+  std::string domain = {};  // the served domain that contains the name
+  // With kFound; one may be empty.
+  std::string address = {};
+  std::string ipv6_address = {};
 };
 
 // `name` is in lower case and ends with a dot. `client` is a numeric address.

@@ -1,7 +1,6 @@
 #include "server/dns/name_server.h"
 
 #include <arpa/inet.h>
-#include <ifaddrs.h>
 
 #include <array>
 #include <boost/asio/co_spawn.hpp>
@@ -20,6 +19,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/interface_list.h"
+#include "common/ip_range.h"
 #include "common/log.h"
 #include "common/thread_name.h"
 
@@ -45,17 +46,15 @@ auto ErrorInto(error_code& error) { return asio::redirect_error(asio::use_awaita
 // A wildcard socket would clash with a local resolver, and could reply from the wrong address.
 std::set<std::string> ExpandWildcards(const std::vector<std::string>& listen) {
   std::set<std::string> addresses(listen.begin(), listen.end());
-  ifaddrs* first = nullptr;
-  const bool has_wildcard = addresses.erase("0.0.0.0") + addresses.erase("::") > 0;
-  if (!has_wildcard) return addresses;
-  if (::getifaddrs(&first) != 0) return {listen.begin(), listen.end()};
-  for (const ifaddrs* each = first; each != nullptr; each = each->ifa_next) {
-    if (each->ifa_addr == nullptr || each->ifa_addr->sa_family != AF_INET) continue;
-    const asio::ip::address_v4 address(
-        ntohl(reinterpret_cast<const sockaddr_in*>(each->ifa_addr)->sin_addr.s_addr));
-    if (!address.is_loopback()) addresses.insert(address.to_string());
+  const bool has_ipv6_wildcard = addresses.erase("::") > 0;
+  if (addresses.erase("0.0.0.0") == 0 && !has_ipv6_wildcard) return addresses;
+  const std::optional<std::vector<InterfaceAddress>> own = ListInterfaceAddresses();
+  if (!own) return {listen.begin(), listen.end()};
+  for (const InterfaceAddress& each : *own) {
+    const bool is_meant = has_ipv6_wildcard || FamilyOf(each.address) == IpFamily::kIpv4;
+    if (is_meant && !asio::ip::make_address(each.address).is_loopback())
+      addresses.insert(each.address);
   }
-  ::freeifaddrs(first);
   return addresses;
 }
 

@@ -9,18 +9,20 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "common/crc64.h"
+#include "metadata/client/mount_addresses.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::dns {
 namespace {
 
-// Mount targets usually get a part of the /24 that the zone's hosts are in.
+// Mount targets usually get a part of the /24 or /64 that the zone's hosts are in.
 bool IsNearSubnet(const std::string& client, const std::string& cidr) {
   const auto contains = [&client](const std::string& text) {
     const std::optional<IpRange> range = IpRange::Parse(text);
     return range.has_value() && range->Contains(client);
   };
-  return contains(cidr) || contains(cidr.substr(0, cidr.find('/')) + "/24");
+  const char* const usual_length = FamilyOf(cidr) == IpFamily::kIpv4 ? "/24" : "/64";
+  return contains(cidr) || contains(cidr.substr(0, cidr.find('/')) + usual_length);
 }
 
 }  // namespace
@@ -70,39 +72,43 @@ Resolution NameTable::Resolve(const std::string& name, const std::string& client
         absl::AsciiStrToLower(absl::StrCat("efs.", network_.region(), ".", suffix, "."));
     if (name == domain) return {Resolution::kApex, domain};
     if (!name.ends_with("." + domain)) continue;
-    const std::string address = Lookup(name.substr(0, name.size() - domain.size() - 1), client);
-    return {address.empty() ? Resolution::kNoSuchName : Resolution::kFound, domain, address};
+    const pb::EfsMountTarget* target =
+        Lookup(name.substr(0, name.size() - domain.size() - 1), client);
+    if (target == nullptr) return {Resolution::kNoSuchName, domain};
+    return {Resolution::kFound, domain, target->address(), target->ipv6_address()};
   }
   return {Resolution::kOtherDomain};
 }
 
-std::string NameTable::Lookup(const std::string& labels, const std::string& client) const {
+const pb::EfsMountTarget* NameTable::Lookup(const std::string& labels,
+                                            const std::string& client) const {
   const size_t dot = labels.rfind('.');
   const bool names_zone = dot != std::string::npos;
   const auto found = targets_.find(names_zone ? labels.substr(dot + 1) : labels);
-  if (found == targets_.end()) return "";
+  if (found == targets_.end()) return nullptr;
   return names_zone ? InZone(found->second, labels.substr(0, dot)) : Nearest(found->second, client);
 }
 
-std::string NameTable::InZone(const Targets& targets, std::string zone) const {
+const pb::EfsMountTarget* NameTable::InZone(const Targets& targets, std::string zone) const {
   for (const pb::EfsNetwork::Subnet& subnet : network_.subnets()) {
     if (absl::EqualsIgnoreCase(subnet.zone_id(), zone)) zone = subnet.zone();
   }
   for (const auto& [key, target] : targets) {
-    if (absl::EqualsIgnoreCase(target.zone(), zone)) return target.address();
+    if (absl::EqualsIgnoreCase(target.zone(), zone)) return &target;
   }
-  return "";
+  return nullptr;
 }
 
-std::string NameTable::Nearest(const Targets& targets, const std::string& client) const {
+const pb::EfsMountTarget* NameTable::Nearest(const Targets& targets,
+                                             const std::string& client) const {
   const std::string zone = ZoneOf(client);
   // The hash spreads the clients of a dead zone over the other zones.
   const auto rank = [&](const Targets::value_type& entry) ABSL_SHARED_LOCKS_REQUIRED(mu_) {
     const pb::EfsMountTarget& target = entry.second;
     return std::tuple(live_zones_.contains(target.zone()), target.zone() == zone,
-                      Crc64(client + target.address()));
+                      Crc64(client + target.address() + target.ipv6_address()));
   };
-  return std::ranges::max_element(targets, {}, rank)->second.address();
+  return &std::ranges::max_element(targets, {}, rank)->second;
 }
 
 std::string NameTable::ZoneOf(const std::string& client) const {
@@ -111,7 +117,8 @@ std::string NameTable::ZoneOf(const std::string& client) const {
   }
   std::set<std::string> near;
   for (const pb::EfsNetwork::Subnet& subnet : network_.subnets()) {
-    if (IsNearSubnet(client, subnet.cidr())) near.insert(subnet.zone());
+    if (IsNearSubnet(client, metadata::RangeOf(subnet, FamilyOf(client))))
+      near.insert(subnet.zone());
   }
   return near.size() == 1 ? *near.begin() : own_zone_;
 }

@@ -36,12 +36,12 @@ class NameTable {
 
   void UpdateTarget(const metadata::Record& record) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   std::string ZoneOf(const std::string& client) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // These return an address, or an empty string if there is none.
-  std::string Lookup(const std::string& labels, const std::string& client) const
+  // These return null if there is no such mount target.
+  const pb::EfsMountTarget* Lookup(const std::string& labels, const std::string& client) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  std::string Nearest(const Targets& targets, const std::string& client) const
+  const pb::EfsMountTarget* Nearest(const Targets& targets, const std::string& client) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  std::string InZone(const Targets& targets, std::string zone) const
+  const pb::EfsMountTarget* InZone(const Targets& targets, std::string zone) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   // Constant.

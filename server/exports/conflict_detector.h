@@ -1,5 +1,5 @@
 // Address conflict detection (RFC 5227 2.1): before a mount target's address is used for the first
-// time, ARP probes ask whether another machine has it.
+// time, probes by ARP or Neighbor Discovery ask whether another machine has it.
 #pragma once
 
 #include <cstdint>

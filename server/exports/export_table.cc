@@ -19,7 +19,9 @@
 #include "metadata/client/effective_throughput.h"
 #include "metadata/client/find_record.h"
 #include "metadata/client/legacy_paths.h"
+#include "metadata/client/mount_addresses.h"
 #include "metadata/secrets/data_key.h"
+#include "proto/home_directory_keys.h"
 #include "server/exports/access_point.h"
 #include "server/exports/inherited_rights.h"
 #include "server/exports/security_group.h"
@@ -82,7 +84,8 @@ ExportTable::ExportTable(Services* services, metadata::Vault* vault,
           &services->metadata(),
           {efs_keys::Addresses(), efs_keys::AllMountTargets(), efs_keys::AllFileSystems(),
            efs_keys::AllSecurityGroups(), efs_keys::AccessKeys(), efs_keys::KmsKeys(),
-           efs_keys::Network(), efs_keys::Settings(), efs_keys::Maintenance()},
+           efs_keys::Network(), efs_keys::Settings(), efs_keys::Maintenance(),
+           home_directory_keys::AllUserGroups()},
           [this, on_records = std::move(on_records)](const std::vector<metadata::Record>& news) {
             own_keys_.Take(news);
             metadata::ForgetDeletedFileSystems(news, outside_kms_.get());
@@ -137,7 +140,7 @@ uint64_t ExportTable::version() const {
 }
 
 bool ExportTable::Matters(const metadata::Record& record) {
-  if (record.key == efs_keys::Maintenance()) return false;
+  if (record.key == efs_keys::Maintenance() || user_groups_.Take(record)) return false;
   if (record.key.starts_with(efs_keys::AllFileSystems())) return file_systems_.Take(record);
   MutexLock lock(mu_);
   if (record.key.starts_with(efs_keys::MountTargets(efs_keys::kUsualAccount))) {
@@ -281,6 +284,7 @@ std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
   if (arrival.root) exported->root = *arrival.root;
   exported->root_path = arrival.root_path;
   exported->identity = arrival.identity;
+  exported->groups = user_groups_.For(to->file_system);
   SetDataKey(to->file_system, exported.get());
   SetTraffic(to->file_system, exported.get());
   SetFileAudit(to->file_system, arrival, exported.get());
@@ -359,6 +363,7 @@ std::shared_ptr<const Export> ExportTable::FindLegacyPath(const Arrival& arrival
   exported->client = arrival.peer;
   exported->root.set_fs_id(file_system);
   exported->flow.fs_id = file_system;
+  exported->groups = user_groups_.For(fs);
   SetDataKey(fs, exported.get());
   SetTraffic(fs, exported.get());
   SetFileAudit(fs, arrival, exported.get());
@@ -487,7 +492,7 @@ bool ExportTable::IsForMountTargets(const std::string& address) const {
   if (!network) return false;
   const auto& subnets = network->subnets();
   return std::any_of(subnets.begin(), subnets.end(), [&](const pb::EfsNetwork::Subnet& subnet) {
-    return AddressPool(subnet.cidr()).Contains(address);
+    return AddressPool(metadata::RangeOf(subnet, FamilyOf(address))).Contains(address);
   });
 }
 

@@ -10,7 +10,7 @@
 
 namespace openefs::nfs4 {
 
-// IPv4 addresses, as text. One thread.
+// Addresses of either family, as text. One thread.
 class HostAddresses {
  public:
   // Without Renew the host loses an address after so long, and at most kSlackMs later: the kernel
@@ -34,7 +34,7 @@ class HostAddresses {
 
   // Asks the network who has them, and claims none.
   virtual void Probe(const std::vector<std::string>&) {}
-  // The addresses that other machines have used in ARP packets since the last call.
+  // The addresses that other machines have claimed since the last call.
   virtual std::vector<std::string> HeardAddresses() { return {}; }
 };
 

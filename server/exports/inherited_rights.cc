@@ -40,7 +40,8 @@ policy::MountRights LimitToInheritedRights(policy::MountRights rights,
                                            const policy::Policy& identity, PolicyCache& policies) {
   const pb::InheritedAccess& inherited = copy.inherited_access();
   // Inherited addresses stand for security groups, which tunnels bypass.
-  const bool goes_by_address = !mount.via_tunnel && metadata::InheritsClients(copy, target);
+  const bool goes_by_address =
+      !mount.via_tunnel && metadata::InheritsClients(copy, target, FamilyOf(mount.source_ip));
   if (goes_by_address && !ListsClient(inherited.rules(), mount.source_ip)) {
     return {.reason =
                 absl::StrCat("this copy admits only the clients of its source ", inherited.source(),

@@ -18,8 +18,11 @@
 #include <set>
 #include <utility>
 
+#include "common/ip_range.h"
 #include "common/log.h"
 #include "server/exports/host_addresses.h"
+#include "server/exports/neighbor_discovery.h"
+#include "server/exports/owned_socket.h"
 
 namespace openefs::nfs4 {
 namespace {
@@ -27,22 +30,9 @@ namespace {
 // Messages to the kernel in one call. Each may be answered with an error, and the answers must fit
 // into the socket's buffer.
 constexpr size_t kBatch = 100;
-constexpr size_t kMaxAddressMessageBytes = 80;  // what PutAddress writes with the longest label
+constexpr size_t kMaxAddressMessageBytes = 96;  // what PutAddress writes for IPv6
 
-class Socket {
- public:
-  Socket(int domain, int type, int protocol)
-      : fd_(::socket(domain, type | SOCK_CLOEXEC, protocol)) {}
-  ~Socket() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  Socket(const Socket&) = delete;
-  Socket& operator=(const Socket&) = delete;
-  int fd() const { return fd_; }
-
- private:
-  const int fd_;
-};
+bool IsIpv6(const std::string& address) { return FamilyOf(address) == IpFamily::kIpv6; }
 
 class InterfaceAddresses final : public HostAddresses {
  public:
@@ -69,7 +59,10 @@ class InterfaceAddresses final : public HostAddresses {
   }
 
   std::vector<std::string> Take(const std::vector<std::string>& addresses) override {
-    Drop(addresses);  // a process that was here before may have left them
+    // A process that was here before may have left them.
+    std::vector<std::string> left = addresses;
+    std::erase_if(left, [this](const auto& each) { return IsIpv6(each) && !IsFloating(each); });
+    Drop(left);
     const Outcome outcome = Send(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, addresses);
     std::vector<std::string> taken;
     std::copy_if(addresses.begin(), addresses.end(), std::back_inserter(taken),
@@ -83,7 +76,7 @@ class InterfaceAddresses final : public HostAddresses {
     SayWhyNot(Send(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, addresses).error);
   }
 
-  // Those of others have another label and stay.
+  // IPv4 addresses of others have another label and stay.
   void Drop(const std::vector<std::string>& addresses) override { Send(RTM_DELADDR, 0, addresses); }
 
   // RFC 5227 2.3: whoever knows the address learns at which host it is now.
@@ -97,7 +90,8 @@ class InterfaceAddresses final : public HostAddresses {
 
   std::vector<std::string> HeardAddresses() override {
     constexpr size_t kMostPackets = 10'000;  // more than the socket's buffer holds
-    std::vector<std::string> heard;
+    std::vector<std::string> heard =
+        neighbors_.HeardAddresses(::if_nametoindex(interface_.c_str()));
     ether_arp packet = {};
     while (heard.size() < kMostPackets &&
            ::recv(packets_.fd(), &packet, sizeof packet, MSG_DONTWAIT) > 0) {
@@ -122,6 +116,10 @@ class InterfaceAddresses final : public HostAddresses {
     sockaddr_ll everybody = self;
     std::memset(everybody.sll_addr, 0xff, ETH_ALEN);
     for (const std::string& address : addresses) {
+      if (IsIpv6(address)) {
+        claims ? neighbors_.Announce(self, address) : neighbors_.Probe(self, address);
+        continue;
+      }
       ether_arp packet = Announcement(self.sll_addr, address);
       if (!claims) std::memset(packet.arp_spa, 0, sizeof packet.arp_spa);
       // One that is lost is said again soon.
@@ -153,7 +151,40 @@ class InterfaceAddresses final : public HostAddresses {
     return packet;
   }
 
+  // The kernel's own duplicate detection would refuse an address that the last holder still has.
+  // Without a preferred lifetime, the address is not the source of this host's own connections.
+  static void PutIpv6Address(unsigned interface, const std::string& address, nlmsghdr* message) {
+    in6_addr value = {};
+    ::inet_pton(AF_INET6, address.c_str(), &value);
+    auto* about = static_cast<ifaddrmsg*>(mnl_nlmsg_put_extra_header(message, sizeof(ifaddrmsg)));
+    about->ifa_family = AF_INET6;
+    about->ifa_index = interface;
+    mnl_attr_put(message, IFA_LOCAL, sizeof value, &value);
+    if (message->nlmsg_type == RTM_GETADDR) return;
+    about->ifa_prefixlen = 128;
+    mnl_attr_put_u32(message, IFA_FLAGS, IFA_F_NODAD | IFA_F_NOPREFIXROUTE);
+    const ifa_cacheinfo lifetime = {0, kLifetimeSeconds, 0, 0};
+    mnl_attr_put(message, IFA_CACHEINFO, sizeof lifetime, &lifetime);
+  }
+
+  // IPv6 addresses have no label. The host has this one as PutIpv6Address gives it.
+  bool IsFloating(const std::string& address) const {
+    alignas(nlmsghdr) char buffer[1 << 10] = {};
+    nlmsghdr* message = mnl_nlmsg_put_header(buffer);
+    message->nlmsg_type = RTM_GETADDR;
+    message->nlmsg_flags = NLM_F_REQUEST;
+    PutIpv6Address(::if_nametoindex(interface_.c_str()), address, message);
+    if (::send(kernel_.fd(), buffer, message->nlmsg_len, 0) < 0 ||
+        ::recv(kernel_.fd(), buffer, sizeof buffer, MSG_DONTWAIT) <= 0 ||
+        message->nlmsg_type != RTM_NEWADDR)
+      return false;
+    const auto* about = static_cast<const ifaddrmsg*>(mnl_nlmsg_get_payload(message));
+    constexpr int kOurs = IFA_F_NODAD | IFA_F_DEPRECATED;
+    return (about->ifa_flags & (kOurs | IFA_F_PERMANENT)) == kOurs;
+  }
+
   void PutAddress(unsigned interface, const std::string& address, nlmsghdr* message) const {
+    if (IsIpv6(address)) return PutIpv6Address(interface, address, message);
     in_addr value = {};
     ::inet_pton(AF_INET, address.c_str(), &value);
     auto* about = static_cast<ifaddrmsg*>(mnl_nlmsg_put_extra_header(message, sizeof(ifaddrmsg)));
@@ -221,8 +252,9 @@ class InterfaceAddresses final : public HostAddresses {
   const std::string interface_;
   // Who has put an address there: "eth0:efs" in `ip address show`.
   const std::string label_ = interface_.substr(0, IFNAMSIZ - sizeof ":efs") + ":efs";
-  const Socket kernel_{AF_NETLINK, SOCK_RAW, NETLINK_ROUTE};
-  const Socket packets_{AF_PACKET, SOCK_DGRAM, 0};  // receives ARP from the first broadcast on
+  const OwnedSocket kernel_{AF_NETLINK, SOCK_RAW, NETLINK_ROUTE};
+  const OwnedSocket packets_{AF_PACKET, SOCK_DGRAM, 0};  // receives ARP from the first broadcast on
+  const NeighborDiscovery neighbors_;
   int last_error_ = 0;
 };
 

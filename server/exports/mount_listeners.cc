@@ -4,8 +4,10 @@
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ip/udp.hpp>
 
+#include <algorithm>
 #include "absl/status/status.h"
 #include "common/log.h"
+#include "metadata/client/mount_addresses.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::nfs4 {
@@ -27,6 +29,13 @@ bool HostHas(const std::string& address) {
   if (!error) probe.open(any_port.protocol(), error);
   if (!error) probe.bind(any_port, error);
   return !error;
+}
+
+// Of a mount target that is being created: those that no front-end has reported yet.
+std::vector<std::string> AwaitedAddressesOf(const pb::EfsMountTarget& target) {
+  std::vector<std::string> addresses = metadata::AddressesOf(target);
+  for (const std::string& served : target.served_addresses()) std::erase(addresses, served);
+  return addresses;
 }
 
 }  // namespace
@@ -75,54 +84,71 @@ void MountListeners::Take(const std::vector<metadata::Record>& news) {
 
 void MountListeners::Leave(const std::string& key) {
   waiting_.erase(key);
-  std::string address;
+  std::vector<std::string> addresses;
   {
     MutexLock lock(mu_);
-    const auto served = served_.find(key);
-    if (served == served_.end()) return;
-    address = served->second.address();
-    served_.erase(served);
+    const auto served = served_.extract(key);
+    if (served.empty()) return;
+    addresses = metadata::AddressesOf(served.mapped());
   }
-  server_->RemoveAddress(address);
-  Log(LogLevel::kInfo, "server.mount_target_gone", {{"address", address}});
+  for (const std::string& address : addresses) {
+    server_->RemoveAddress(address);
+    Log(LogLevel::kInfo, "server.mount_target_gone", {{"address", address}});
+  }
 }
 
 std::map<std::string, std::vector<std::string>> MountListeners::Addresses() const {
   std::map<std::string, std::vector<std::string>> addresses;
   MutexLock lock(mu_);
-  for (const auto& [key, target] : served_) addresses[target.zone()].push_back(target.address());
+  for (const auto& [key, target] : served_) {
+    for (std::string& address : metadata::AddressesOf(target))
+      addresses[target.zone()].push_back(std::move(address));
+  }
   return addresses;
 }
 
-std::set<std::string> MountListeners::NewAddresses(
-    const std::set<std::string>& except_zones) const {
+std::set<std::string> MountListeners::NewAddresses(const pb::EfsNetwork& network) const {
   std::set<std::string> addresses;
   MutexLock lock(mu_);
   for (const auto& [key, target] : served_) {
-    if (target.state() == pb::EFS_CREATING && !except_zones.contains(target.zone()))
-      addresses.insert(target.address());
+    if (target.state() != pb::EFS_CREATING) continue;
+    const auto subnet =
+        std::ranges::find(network.subnets(), target.zone(), &pb::EfsNetwork::Subnet::zone);
+    for (const std::string& address : AwaitedAddressesOf(target)) {
+      if (subnet == network.subnets().end() || !metadata::IsRouted(*subnet, FamilyOf(address)))
+        addresses.insert(address);
+    }
   }
   return addresses;
 }
 
+// Its two addresses may be on different hosts.
 MountListeners::Outcome MountListeners::Serve(const metadata::Record& record) {
   pb::EfsMountTarget target;
   if (!target.ParseFromString(record.value)) return Outcome::kElsewhere;
-  const absl::Status listens = server_->AddAddress(target.address());
-  if (absl::IsNotFound(listens)) return Outcome::kElsewhere;
-  if (!listens.ok()) {
-    if (!waiting_.contains(record.key)) {
+  Outcome outcome = Outcome::kServed;
+  std::vector<std::string> listening;
+  for (const std::string& address : metadata::AddressesOf(target)) {
+    const absl::Status listens = server_->AddAddress(address);
+    if (listens.ok()) {
+      listening.push_back(address);
+      continue;
+    }
+    const bool has_failed = !absl::IsNotFound(listens);
+    outcome = std::max(outcome, has_failed ? Outcome::kAgain : Outcome::kElsewhere);
+    if (has_failed && !waiting_.contains(record.key)) {
       Log(LogLevel::kWarning, "server.mount_target_failed",
           {{"mount_target", target.id()}, {"status", listens.ToString()}});
     }
-    return Outcome::kAgain;
   }
+  if (listening.empty()) return outcome;
   if (NoteServed(record.key, target)) {
-    Log(LogLevel::kInfo, "server.mount_target",
-        {{"mount_target", target.id()}, {"address", target.address()}});
+    for (const std::string& address : listening)
+      Log(LogLevel::kInfo, "server.mount_target",
+          {{"mount_target", target.id()}, {"address", address}});
   }
-  return target.state() == pb::EFS_CREATING ? SayAvailable(record, std::move(target))
-                                            : Outcome::kServed;
+  if (target.state() != pb::EFS_CREATING) return outcome;
+  return std::max(outcome, SayAvailable(record, std::move(target), listening));
 }
 
 // False: that is known.
@@ -132,11 +158,22 @@ bool MountListeners::NoteServed(const std::string& key, const pb::EfsMountTarget
 }
 
 MountListeners::Outcome MountListeners::SayAvailable(const metadata::Record& record,
-                                                     pb::EfsMountTarget target) {
-  // Another front-end may have got the address, and says so.
-  const bool here = behind_balancer_ || HostHas(target.address());
-  if (!here || ++said_ > kMaxSaid) return Outcome::kAgain;
-  target.set_state(pb::EFS_AVAILABLE);
+                                                     pb::EfsMountTarget target,
+                                                     const std::vector<std::string>& listening) {
+  // Another front-end may have got an address, and says so.
+  const std::vector<std::string> awaited = AwaitedAddressesOf(target);
+  size_t here = 0;
+  for (const std::string& address : awaited) {
+    if (std::ranges::count(listening, address) == 0 || !(behind_balancer_ || HostHas(address)))
+      continue;
+    target.add_served_addresses(address);
+    ++here;
+  }
+  if (here == 0 || ++said_ > kMaxSaid) return Outcome::kAgain;
+  if (here == awaited.size()) {
+    target.set_state(pb::EFS_AVAILABLE);
+    target.clear_served_addresses();
+  }
   const auto said =
       store_.Change(metadata::RecordChange().Replace(record, target.SerializeAsString()));
   // If somebody else has changed the record meanwhile, the next answer has the new one.

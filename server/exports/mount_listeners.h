@@ -39,12 +39,12 @@ class MountListeners {
 
   // Those that are listened on, by zone. Any thread.
   std::map<std::string, std::vector<std::string>> Addresses() const ABSL_LOCKS_EXCLUDED(mu_);
-  // Those of them whose mount targets are not available yet. Any thread.
-  std::set<std::string> NewAddresses(const std::set<std::string>& except_zones) const
-      ABSL_LOCKS_EXCLUDED(mu_);
+  // Those of them that were never served yet, except in routed ranges: a router may answer probes
+  // for the range that it leads here. Any thread.
+  std::set<std::string> NewAddresses(const pb::EfsNetwork& network) const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
-  enum class Outcome { kServed, kElsewhere, kAgain };
+  enum class Outcome { kServed, kElsewhere, kAgain };  // the later, the sooner it is tried again
   struct Waiting {
     metadata::Record record;
     int64_t until_ms = 0;
@@ -55,7 +55,8 @@ class MountListeners {
   bool NoteServed(const std::string& key, const pb::EfsMountTarget& target)
       ABSL_LOCKS_EXCLUDED(mu_);
   Outcome Serve(const metadata::Record& record);
-  Outcome SayAvailable(const metadata::Record& record, pb::EfsMountTarget target);
+  Outcome SayAvailable(const metadata::Record& record, pb::EfsMountTarget target,
+                       const std::vector<std::string>& listening);
 
   // Constant.
   const bool behind_balancer_;

@@ -1,15 +1,9 @@
 #include "server/exports/standby_zones.h"
 
-#include <arpa/inet.h>
-#include <ifaddrs.h>
-#include <netinet/in.h>
-
 #include <algorithm>
-#include <bit>
-#include <memory>
 
-#include "absl/strings/str_cat.h"
 #include "common/address_pool.h"
+#include "common/interface_list.h"
 #include "common/log.h"
 #include "proto/efs_keys.h"
 
@@ -19,28 +13,17 @@ namespace {
 // An interface is rarely reconfigured, and may have thousands of addresses to list.
 constexpr int64_t kLinkCheckMs = 30'000;
 
-in_addr_t Ipv4BitsOf(const sockaddr* address) {
-  return reinterpret_cast<const sockaddr_in*>(address)->sin_addr.s_addr;
-}
-
 }  // namespace
 
 std::vector<std::string> NetworksOf(const std::string& interface) {
   constexpr size_t kMostNetworks = 64;  // a heartbeat has a limited size
   std::vector<std::string> networks;
-  ifaddrs* all = nullptr;
-  if (::getifaddrs(&all) != 0) return networks;
-  const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(all, &::freeifaddrs);
-  for (const ifaddrs* entry = all; entry != nullptr; entry = entry->ifa_next) {
-    const bool is_ipv4 = entry->ifa_addr != nullptr && entry->ifa_addr->sa_family == AF_INET;
-    if (!is_ipv4 || entry->ifa_netmask == nullptr || entry->ifa_name != interface) continue;
-    const in_addr_t mask = Ipv4BitsOf(entry->ifa_netmask);
-    const in_addr_t base = Ipv4BitsOf(entry->ifa_addr) & mask;
-    char text[INET_ADDRSTRLEN] = {};
-    const std::string network =
-        absl::StrCat(::inet_ntop(AF_INET, &base, text, sizeof text), "/", std::popcount(mask));
-    if (networks.size() < kMostNetworks && std::ranges::count(networks, network) == 0)
-      networks.push_back(network);
+  for (const InterfaceAddress& each :
+       ListInterfaceAddresses().value_or(std::vector<InterfaceAddress>())) {
+    // Floating addresses have a label in IPv4, and this length in IPv6.
+    if (each.interface != interface || each.network.ends_with("/128")) continue;
+    if (networks.size() < kMostNetworks && std::ranges::count(networks, each.network) == 0)
+      networks.push_back(each.network);
   }
   return networks;
 }
@@ -64,12 +47,13 @@ void StandbyZones::Update(const std::vector<metadata::Record>& changed) {
   std::vector<std::string> zones;
   for (const pb::EfsNetwork::Subnet& subnet : network_.subnets()) {
     if (subnet.zone() == own_zone_) continue;
-    const bool on_link = IsOnLink(interface_, subnet.cidr());
+    const std::string& cidr = subnet.cidr().empty() ? subnet.ipv6_cidr() : subnet.cidr();
+    const bool on_link = IsOnLink(interface_, cidr);
     if (on_link) zones.push_back(subnet.zone());
     if (logged_.contains(subnet.zone()) && logged_[subnet.zone()] == on_link) continue;
     logged_[subnet.zone()] = on_link;
     Log(LogLevel::kInfo, on_link ? "server.zone_standby" : "server.zone_in_other_network",
-        {{"zone", subnet.zone()}, {"subnet", subnet.cidr()}, {"interface", interface_}});
+        {{"zone", subnet.zone()}, {"subnet", cidr}, {"interface", interface_}});
   }
   std::vector<std::string> networks = NetworksOf(interface_);
   MutexLock lock(mu_);

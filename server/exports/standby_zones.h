@@ -1,5 +1,6 @@
-// The other zones whose mount target addresses a front-end can take over. Addresses move by ARP, so
-// the zone's subnet must lie in a network that the front-end's interface is directly attached to.
+// The other zones whose mount target addresses a front-end can take over. Addresses move by ARP or
+// Neighbor Discovery, so the zone's subnet must lie in a network that the front-end's interface is
+// directly attached to. Of a zone with two ranges, that of IPv4 decides.
 #pragma once
 
 #include <cstdint>
@@ -15,10 +16,10 @@
 
 namespace openefs::nfs4 {
 
-// The first few IPv4 networks of `interface`, as CIDR blocks.
+// The first few networks of `interface`, as CIDR blocks.
 std::vector<std::string> NetworksOf(const std::string& interface);
 
-// Whether all mount target addresses of `cidr` lie in one IPv4 network of `interface`.
+// Whether all mount target addresses of `cidr` lie in one network of `interface`.
 bool IsOnLink(const std::string& interface, const std::string& cidr);
 
 class StandbyZones {

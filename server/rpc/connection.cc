@@ -93,10 +93,7 @@ bool IsFirstReplyOfTurn() {
 }
 
 std::string TextOf(const boost::asio::ip::address& address) {
-  namespace ip = boost::asio::ip;
-  const bool mapped = address.is_v6() && address.to_v6().is_v4_mapped();
-  return mapped ? ip::make_address_v4(ip::v4_mapped, address.to_v6()).to_string()
-                : address.to_string();
+  return WithoutMapping(address.to_string());
 }
 
 // Both ends of a socket; empty if the peer is gone already.

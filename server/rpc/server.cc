@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "common/host_port.h"
 #include "common/log.h"
 #include "common/log_gate.h"
 #include "common/metrics/metrics.h"
@@ -183,7 +184,8 @@ boost::system::error_code TcpServer::Impl::Open(Listener& listener) const {
 bool TcpServer::Impl::Covers(const boost::asio::ip::address& address, PortKind kind) const {
   return std::any_of(listeners.begin(), listeners.end(), [&](const ListenerPtr& listener) {
     const boost::asio::ip::address at = listener->endpoint.address();
-    return listener->kind == kind && (at == address || at.is_unspecified());
+    const bool has_all = at.is_unspecified() && (at.is_v6() || address.is_v4());
+    return listener->kind == kind && (at == address || has_all);
   });
 }
 
@@ -202,9 +204,9 @@ absl::Status TcpServer::Impl::ListenOn(const std::string& address, PortKind kind
   const bool elsewhere = error == boost::system::errc::address_not_available;
   if (elsewhere && !stays && !options.proxy_protocol_from.empty()) return absl::OkStatus();
   if (error) {
-    return absl::Status(
-        elsewhere ? absl::StatusCode::kNotFound : absl::StatusCode::kUnavailable,
-        "cannot listen on " + address + ":" + std::to_string(at_port) + ": " + error.message());
+    return absl::Status(elsewhere ? absl::StatusCode::kNotFound : absl::StatusCode::kUnavailable,
+                        "cannot listen on " + JoinHostPort(address, std::to_string(at_port)) +
+                            ": " + error.message());
   }
   if (at_port == 0) at_port = listener->acceptor.local_endpoint().port();
   listeners.push_back(listener);

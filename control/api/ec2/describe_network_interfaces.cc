@@ -18,7 +18,6 @@ Item Describe(const QueryCall& call, const pb::EfsMountTarget& mount_target) {
     groups += XmlTree("item", XmlText("groupId", group));
     item.AddProperty("group-id", group);
   }
-  const std::string& address = mount_target.address();
   item.Add("networkInterfaceId", mount_target.network_interface())
       .Add("subnetId", mount_target.subnet())
       .Add("vpcId", call.services.network.vpc)
@@ -30,14 +29,20 @@ Item Describe(const QueryCall& call, const pb::EfsMountTarget& mount_target) {
       .Add("requesterManaged", "true")
       .Add("status", "in-use")
       .Add("interfaceType", "interface")
-      .Add("privateIpAddress", address)
       .Add("sourceDestCheck", "true")
-      .AddProperty("addresses.private-ip-address", address)
       .AddXml(XmlTree("groupSet", groups))
-      .AddXml(XmlTree(
-          "privateIpAddressesSet",
-          XmlTree("item", XmlText("privateIpAddress", address) + XmlText("primary", "true"))))
       .AddTags({});
+  if (const std::string& address = mount_target.address(); !address.empty()) {
+    item.Add("privateIpAddress", address)
+        .AddProperty("addresses.private-ip-address", address)
+        .AddXml(XmlTree(
+            "privateIpAddressesSet",
+            XmlTree("item", XmlText("privateIpAddress", address) + XmlText("primary", "true"))));
+  }
+  if (const std::string& address = mount_target.ipv6_address(); !address.empty()) {
+    item.AddProperty("ipv6-addresses.ipv6-address", address)
+        .AddXml(XmlTree("ipv6AddressesSet", XmlTree("item", XmlText("ipv6Address", address))));
+  }
   return item;
 }
 

@@ -1,6 +1,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/address_pool.h"
 #include "control/api/ec2/actions.h"
+#include "control/api/ec2/ipv6_range.h"
 #include "control/api/ec2/items.h"
 
 namespace openefs::control::ec2 {
@@ -16,15 +17,16 @@ Item Describe(const QueryCall& call, const Subnet& subnet) {
       .Add("state", "available")
       .Add("ownerId", account)
       .Add("vpcId", network.vpc)
-      .Add("cidrBlock", subnet.cidr)
       .Add("availableIpAddressCount", absl::StrCat(AddressPool(subnet.cidr).size()))
       .Add("availabilityZone", subnet.zone)
       .Add("availabilityZoneId", subnet.zone_id)
       .Add("defaultForAz", "true")
       .Add("mapPublicIpOnLaunch", "false")
       .Add("assignIpv6AddressOnCreation", "false")
-      .AddProperty("cidr", subnet.cidr)
+      .Add("ipv6Native", subnet.cidr.empty() ? "true" : "false")
       .AddTags({});
+  if (!subnet.cidr.empty()) item.Add("cidrBlock", subnet.cidr).AddProperty("cidr", subnet.cidr);
+  if (!subnet.ipv6_cidr.empty()) AddIpv6Range(subnet.id, subnet.ipv6_cidr, item);
   return item;
 }
 

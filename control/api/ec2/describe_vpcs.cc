@@ -1,4 +1,8 @@
+#include <algorithm>
+
+#include "common/ip_range.h"
 #include "control/api/ec2/actions.h"
+#include "control/api/ec2/ipv6_range.h"
 #include "control/api/ec2/items.h"
 #include "control/http/xml.h"
 
@@ -31,6 +35,9 @@ QueryResult DescribeVpcs(const QueryCall& call) {
       .AddProperty("cidr", network.cidr)
       .AddXml(DescribeRange(network))
       .AddTags({});
+  const auto has_ipv6 = [](const Subnet& subnet) { return !subnet.ipv6_cidr.empty(); };
+  if (std::ranges::any_of(network.subnets, has_ipv6))
+    AddIpv6Range(network.vpc, AllAddresses(IpFamily::kIpv6), vpc);
   std::vector<Item> items = {vpc};
   const Wanted wanted = {"VpcId", "vpc-id", "InvalidVpcID.NotFound"};
   if (auto error = ChooseWanted(call.form, wanted, &items)) return *error;

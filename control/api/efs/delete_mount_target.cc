@@ -1,6 +1,7 @@
 #include "control/api/efs/actions.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
+#include "metadata/client/mount_addresses.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -16,8 +17,10 @@ ApiResult DeleteMountTarget(const Call& call) {
   call.records.Remove(efs_keys::MountTarget(mount_target->account(), mount_target->id()));
   call.records.Remove(efs_keys::MountTargetIn(mount_target->file_system(),
                                               mount_target->access_point(), mount_target->zone()));
-  call.records.PutText(efs_keys::RestingAddress(mount_target->address()),
-                       efs_keys::MountTarget(mount_target->account(), mount_target->id()));
+  for (const std::string& address : metadata::AddressesOf(*mount_target)) {
+    call.records.PutText(efs_keys::RestingAddress(address),
+                         efs_keys::MountTarget(mount_target->account(), mount_target->id()));
+  }
   if (auto file_system = FindFileSystem(call, mount_target->file_system())) {
     file_system->set_mount_targets(file_system->mount_targets() - 1);
     Store(call, *file_system);

@@ -140,6 +140,7 @@ json::object DescribeFileSystem(const Call& call, const pb::EfsFileSystem& file_
   AddZone(call, file_system.zone(), &description);
   // Beyond EFS, so SDKs and Terraform drop it.
   if (file_system.deletion_protection()) description["DeletionProtection"] = true;
+  if (file_system.user_groups()) description["UserGroups"] = true;
   if (!file_system.master_key().empty()) {
     const std::string& key = file_system.master_key();  // an ARN where it is not the cluster's own
     // Terraform replaces a file system that reports encryption which it did not ask for.
@@ -198,13 +199,15 @@ json::object Describe(const Call& call, const pb::EfsAccessPoint& access_point) 
 
 json::object Describe(const Call& call, const pb::EfsMountTarget& mount_target) {
   json::object description = {{"FileSystemId", mount_target.file_system()},
-                              {"IpAddress", mount_target.address()},
                               {"LifeCycleState", LifeCycleState(mount_target.state())},
                               {"MountTargetId", mount_target.id()},
                               {"NetworkInterfaceId", mount_target.network_interface()},
                               {"OwnerId", mount_target.account()},
                               {"SubnetId", mount_target.subnet()},
                               {"VpcId", call.services.network.vpc}};
+  if (!mount_target.address().empty()) description["IpAddress"] = mount_target.address();
+  if (!mount_target.ipv6_address().empty())
+    description["Ipv6Address"] = mount_target.ipv6_address();
   if (!mount_target.access_point().empty()) {  // beyond EFS
     description["AccessPointId"] = mount_target.access_point();
   }

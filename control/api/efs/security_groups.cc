@@ -34,6 +34,8 @@ std::optional<ApiError> SetSecurityGroups(const Call& call, pb::EfsMountTarget* 
     }
     mount_target->add_security_groups(id);
   }
+  if (!mount_target->ipv6_address().empty() && groups.contains(DefaultSecurityGroupId(account)))
+    OpenDefaultGroupToIpv6(call.records, account);
   call.records.PutText(efs_keys::SecurityGroupUse(account), call.fresh_id);
   return std::nullopt;
 }

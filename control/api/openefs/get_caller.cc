@@ -11,7 +11,9 @@ ApiResult GetCaller(const efs::Call& call) {
   const Network& network = call.services.network;
   boost::json::array zones;
   for (const Subnet& subnet : network.subnets) {
-    zones.push_back({{"Name", subnet.zone}, {"SubnetId", subnet.id}});
+    boost::json::object zone = {{"Name", subnet.zone}, {"SubnetId", subnet.id}};
+    if (!subnet.cidr.empty() && !subnet.ipv6_cidr.empty()) zone["DualStack"] = true;
+    zones.push_back(std::move(zone));
   }
   boost::json::object caller = {
       {"Account", call.caller.account},

@@ -7,6 +7,9 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
+# The address family of the Services: IPv6 in a cluster that has no IPv4. It cannot be changed later.
+ipFamily: IPv4
+
 # Keep the data on block volumes, which outlive their nodes. A managed cluster needs this.
 volumes:
   storageClass: ""  # cannot be changed later

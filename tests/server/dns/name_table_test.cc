@@ -56,6 +56,28 @@ TEST_CASE_METHOD(ThreeZoneNames, "DNS: a client gets the mount target of its zon
   CHECK(Ask("fs-1", "10.0.1.7") == "10.0.3.140");
 }
 
+TEST_CASE_METHOD(ThreeZoneNames, "DNS: an IPv6 client gets the mount target of its zone") {
+  pb::EfsNetwork network;
+  network.set_region("North");
+  for (const std::string zone : {"1", "2", "3"}) {
+    pb::EfsNetwork::Subnet* subnet = network.add_subnets();
+    subnet->set_zone("az-" + zone);
+    subnet->set_ipv6_cidr("fd00:" + zone + "::100/120");
+    pb::EfsMountTarget target = Target(zone);
+    target.set_ipv6_address("fd00:" + zone + "::140");
+    if (zone == "2") target.clear_address();
+    Put(target);
+  }
+  table.Update({{efs_keys::Network(), 2, network.SerializeAsString()}});
+  const auto both = [&](const std::string& client) {
+    const Resolution found = table.Resolve("fs-1.efs.north.amazonaws.com.", client);
+    return found.address + " " + found.ipv6_address;
+  };
+  CHECK(both("fd00:1::abcd:7") == "10.0.1.140 fd00:1::140");
+  CHECK(both("fd00:2::7") == " fd00:2::140");
+  CHECK(both("2001:db8::7") == "10.0.3.140 fd00:3::140");
+}
+
 TEST_CASE_METHOD(ThreeZoneNames, "DNS: the clients of a dead zone are spread over the others") {
   table.SetLiveZones({"az-2", "az-3"});
   table.SetLiveZones({});  // from a new leader

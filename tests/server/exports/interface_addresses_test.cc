@@ -103,6 +103,46 @@ TEST_CASE("an interface has the addresses that it is given until nobody renews t
   CHECK(AddressesOfHost() == std::set<std::string>{"10.9.0.3"});
 }
 
+TEST_CASE("floating IPv6 addresses are probed, announced, taken over and lost") {
+  const OwnNetwork network;
+  if (!network.entered()) {
+    std::fputs("skipped: no permission to create a network namespace\n", stderr);
+    std::_Exit(77);
+  }
+  const auto succeeds = [](const std::string& commands) {
+    return std::system(("PATH=$PATH:/usr/sbin:/sbin; " + commands).c_str()) == 0;
+  };
+  const auto has = [&](const std::string& address) {
+    return succeeds("ip -6 address show dev net0 | grep -q 'inet6 " + address + "/'");
+  };
+  // net1 stands for another machine, which has fd00::9 and an outdated entry for fd00::1.
+  REQUIRE(succeeds(
+      "ip link add net0 address 02:00:00:00:00:0a type veth peer name net1 &&"
+      "ip link set net0 up && ip link set net1 up && ip address add fd00::3/128 dev net0 nodad &&"
+      "ip address add fd00::9/64 dev net1 nodad &&"
+      "ip neighbour add fd00::1 dev net1 lladdr 02:00:00:00:00:0b nud stale"));
+  const auto host = MakeInterfaceAddresses("net0").value();
+  Await([&] {
+    host->Probe({"fd00::1", "fd00::9"});
+    const Addresses heard = host->HeardAddresses();
+    CHECK(std::ranges::count(heard, "fd00::1") == 0);
+    return std::ranges::count(heard, "fd00::9") > 0;
+  });
+
+  CHECK(host->Take({"fd00::1", "fd00::2", "fd00::3", "10.9.0.1"}) ==
+        Addresses{"fd00::1", "fd00::2", "10.9.0.1"});
+  Await([&] { return succeeds("ip neighbour show fd00::1 dev net1 | grep -q 00:0a"); });
+  // The host's own connections do not come from an address that may move.
+  CHECK(
+      succeeds("ip route add 2001:db8::/32 dev net0 &&"
+               "ip route get 2001:db8::1 | grep -q 'src fd00::3 '"));
+
+  const auto next = MakeInterfaceAddresses("net0").value();
+  CHECK(next->Take({"fd00::2", "fd00::3"}) == Addresses{"fd00::2"});
+  Await([&] { return !has("fd00::1") && !has("fd00::2"); }, {.max_pause_ms = 200});
+  CHECK(has("fd00::3"));
+}
+
 TEST_CASE("an interface that is not there is named") {
   const auto none = MakeInterfaceAddresses("no-such0");
   REQUIRE_FALSE(none.ok());

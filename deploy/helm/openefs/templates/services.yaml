@@ -8,7 +8,7 @@ metadata:
   annotations: {{ toJson .Values.api.service.annotations }}
 spec:
   type: {{ .Values.api.service.type }}
-  ipFamilies: [IPv4]
+  ipFamilies: [{{ .Values.ipFamily | default "IPv4" }}]
   selector: {{- include "openefs.selector" (list . "storage") | nindent 4 }}
   ports: [{name: api, port: 2999}]
 {{- range until (include "openefs.pods" . | int) }}
@@ -19,7 +19,7 @@ kind: Service
 metadata: {{- include "openefs.metadata" (list $ (print "-" .) "storage") | nindent 2 }}
 spec:
   publishNotReadyAddresses: true
-  ipFamilies: [IPv4]
+  ipFamilies: [{{ $.Values.ipFamily | default "IPv4" }}]
   selector:
     statefulset.kubernetes.io/pod-name: {{ $name }}-{{ . }}
   ports:

@@ -106,6 +106,9 @@ spec:
           args:
             - --pod=$(POD)
             - --mirror
+            {{- if eq ($.Values.ipFamily | default "IPv4") "IPv6" }}
+            - --ipv6
+            {{- end }}
             {{- range $disks }}
             - --disk={{ .name }}
             {{- end }}
@@ -193,6 +196,9 @@ spec:
           args:
             - --pod=$(POD)
             - --mirror
+            {{- if eq ($.Values.ipFamily | default "IPv4") "IPv6" }}
+            - --ipv6
+            {{- end }}
             {{- range $disks }}
             - --disk={{ .name }}
             {{- end }}
