@@ -1,23 +1,25 @@
-"""An NFSv4.1 and 4.2 client that behaves like a hard mount: it retries until it has an answer."""
+"""Files by path over the hard mount of tests/harness/nfs_client.py, which here retries for ever."""
 
-import os
-import socket
+import importlib
+import math
+import pathlib
 import struct
-import time
+import sys
 
-OK, NOSPC, DELAY, BADSESSION = 0, 28, 10008, 10052
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+nfs = importlib.import_module("nfs_client")
+OK, opaque, u32 = nfs.OK, nfs.opaque, nfs.u32
+
 CLOSE, LOOKUP, OPEN, PUTROOTFH, READ, READDIR, REMOVE, SETATTR, WRITE = 4, 15, 18, 24, 25, 26, 28, 34, 38
-CREATE, GETATTR, RENAME = 6, 9, 29
-EXCHANGE_ID, CREATE_SESSION, SEQUENCE, RECLAIM_COMPLETE = 42, 43, 53, 58
+CREATE, GETATTR, RENAME, RECLAIM_COMPLETE = 6, 9, 29, 58
 NXIO, XDEV, INVAL, NOXATTR = 6, 18, 22, 10095
 SAVEFH, ALLOCATE, COPY, DEALLOCATE, SEEK, CLONE = 32, 59, 60, 62, 69, 71
 GETXATTR, SETXATTR, LISTXATTRS, REMOVEXATTR = 72, 73, 74, 75
 FILE_SYNC, DIRECTORY, SIZE_ATTRIBUTE = 2, 2, 1 << 4
 MODE_ATTRIBUTE, OWNER_ATTRIBUTE = 1 << 1, 1 << 4  # in the second word
 MAX_IO = 1 << 20
-ANONYMOUS_STATEID, CURRENT_STATEID = bytes(16), struct.pack(">I12x", 1)
+ANONYMOUS_STATEID, CURRENT_STATEID = nfs.ANONYMOUS, nfs.CURRENT
 RETRANSMIT_S = 60  # timeo=600
-RETRY_S = 0.2
 
 
 class NfsError(Exception):
@@ -30,16 +32,8 @@ class NoSpace(NfsError):
     pass
 
 
-def u32(*values):
-    return struct.pack(f">{len(values)}I", *values)
-
-
 def u64(value):
     return struct.pack(">Q", value)
-
-
-def opaque(data):
-    return u32(len(data)) + data + bytes(-len(data) % 4)
 
 
 def read_opaque(data, at=0):
@@ -56,82 +50,40 @@ def split(path):
     return lookups(directory), opaque(name.encode())
 
 
-class Client:
-    """One session with one slot. One thread."""
-
-    SESSION_FLAGS = 0
+class Client(nfs.HardMount):
+    io_bytes, patience_s = MAX_IO, math.inf
 
     def __init__(self, address, minor_version=1):
-        self.minor_version = minor_version
-        self.address, self.stream, self.xid = address, None, 0
-        self._open_session()
+        self.address, self.minor_version = address, minor_version
+        super().__init__((address, 2049), timeout_s=RETRANSMIT_S)
 
-    def _open_session(self):
-        owner = opaque(os.urandom(8).hex().encode())
-        granted = self._sessionless(u32(EXCHANGE_ID) + bytes(8) + owner + u32(0, 0, 0))[:12]
-        channel = u32(0, MAX_IO + 8192, MAX_IO + 8192, 4096, 16, 1, 0)
-        created = self._sessionless(u32(CREATE_SESSION) + granted + u32(self.SESSION_FLAGS) + 2 * channel + u32(1, 1, 0))
-        self.client_id, self.session, self.sequence = granted[:8], created[:16], 1
+    def create_session(self):
+        try:
+            super().create_session()
+        except nfs.Refused as refused:
+            raise NfsError(f"no session: status {refused.args[0]}") from None
+
+    def complete_reclaim(self):
         self._call(u32(RECLAIM_COMPLETE, 0))
-
-    def _compound(self, *operations):
-        """The status and the results. After a broken connection, the same request goes again."""
-        self.xid += 1
-        as_root = u32(1, 20) + bytes(28)
-        call = u32(self.xid, 0, 2, 100003, 4, 1) + as_root + u32(0, self.minor_version, len(operations))
-        call += b"".join(operations)
-        while True:
-            try:
-                if self.stream is None:
-                    self.socket = socket.create_connection((self.address, 2049), RETRANSMIT_S)
-                    self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                    self.stream = self.socket.makefile("rb")
-                self.socket.sendall(u32(1 << 31 | len(call)) + call)
-                reply = self._reply()
-                assert reply[:24] == u32(self.xid, 1, 0, 0, 0, 0), f"RPC reply {reply[:24].hex()}"
-                return int.from_bytes(reply[24:28], "big"), reply[36:]
-            except OSError:
-                self.socket = self.stream = None
-                time.sleep(RETRY_S)
-
-    def _reply(self):
-        return self._receive(int.from_bytes(self._receive(4), "big") & ~(1 << 31))
-
-    def _receive(self, count):
-        data = self.stream.read(count)
-        if len(data) < count:
-            raise ConnectionResetError
-        return data
-
-    def _sessionless(self, operation):
-        while (reply := self._compound(operation))[0] == DELAY:
-            time.sleep(RETRY_S)
-        if reply[0] != OK:
-            raise NfsError(f"no session: status {reply[0]}")
-        return reply[1][8:]
 
     def _call(self, *operations, cache=True):
         """The results after those of SEQUENCE and PUTROOTFH."""
         while True:
-            sequence = u32(SEQUENCE) + self.session + u32(self.sequence, 0, 0, cache)
-            status, results = self._compound(sequence, u32(PUTROOTFH), *operations)
-            if results[4:8] == u32(OK):  # RFC 8881 2.10.6.1.2
-                self.sequence += 1
-            if status == OK:
-                return results[52:]
-            if status == BADSESSION:  # a long stall may cost the lease
-                self._open_session()
-            elif status != DELAY:
-                raise (NoSpace if status == NOSPC else NfsError)(f"status {status} from {self.address}", status)
-            time.sleep(RETRY_S)
+            try:
+                return self.repeat(self.request, u32(PUTROOTFH), *operations, cache=cache)[52:]
+            except nfs.Refused as refused:
+                status, = refused.args
+            if status != nfs.BADSESSION:
+                raise (NoSpace if status == nfs.NOSPC else NfsError)(f"status {status} from {self.address}", status)
+            self.create_session()  # a long stall may cost the lease
 
     def _on_file(self, name, operation, cache=True):
         way = lookups(name)
         return self._call(*way, operation, cache=cache)[8 * len(way) + 8:]
 
     def create(self, path):
-        owner, (way, name) = self.client_id + opaque(b"owner"), split(path)
-        self._call(*way, u32(OPEN, 0, 3, 0) + owner + u32(1, 0, 0, 0, 0) + name, u32(CLOSE, 0) + CURRENT_STATEID)
+        way, name = split(path)
+        self._call(*way, u32(OPEN, 0, 3, 0) + self.owner + u32(1, 0, 0, 0, 0) + name, u32(CLOSE, 0) + CURRENT_STATEID)
 
     def make_directory(self, path):
         way, name = split(path)
@@ -141,7 +93,7 @@ class Client:
         (source_way, old), (target_way, new) = split(source), split(target)
         self._call(*source_way, u32(SAVEFH), u32(PUTROOTFH), *target_way, u32(RENAME) + old + new)
 
-    def owner(self, path):
+    def owner_of(self, path):
         return int(read_opaque(self._on_file(path, u32(GETATTR, 2, 0, OWNER_ATTRIBUTE)), 16))
 
     def write(self, name, offset, data):

@@ -19,19 +19,19 @@ def skip_opaque(data, at):
 class Holder(Client):
     """Answers callbacks while it waits for its own replies."""
 
-    SESSION_FLAGS = BACK_CHANNEL
+    session_flags = BACK_CHANNEL
 
     def __init__(self, address):
         self.recalled = set()
         super().__init__(address, minor_version=2)
 
-    def _reply(self):
-        while (record := super()._reply())[4:8] == u32(CALL):
+    def receive_record(self):
+        while (record := super().receive_record())[4:8] == u32(CALL):
             arguments = record[skip_opaque(record, skip_opaque(record, 28) + 4):]
             reply = record[:4] + u32(1, 0, 0, 0, 0)
             if record[20:24] == u32(CB_COMPOUND):
                 reply += self._answer(arguments)
-            self.socket.sendall(u32(1 << 31 | len(reply)) + reply)
+            self.send_record(reply)
         return record
 
     def _answer(self, arguments):
@@ -51,7 +51,7 @@ class Holder(Client):
     def ask_for_delegation(self, path):
         """Its stateid, or None."""
         way, name = split(path)
-        request = u32(OPEN, 0, READ_WITH_DELEGATION, 0) + self.client_id + opaque(b"owner") + u32(0, 0) + name
+        request = u32(OPEN, 0, READ_WITH_DELEGATION, 0) + self.owner + u32(0, 0) + name
         result = self._call(*way, request, u32(CLOSE, 0) + CURRENT_STATEID)[8 * len(way) + 8:]
         at = 44 + 4 * int.from_bytes(result[40:44], "big")
         return result[at + 4:at + 20] if result[at:at + 4] == u32(DELEGATE_READ) else None

@@ -94,7 +94,7 @@ def files_are_right(run, jobs):
     tenant = jobs.tenant
     for file in tenant.files():
         file.verify(tenant.random.choice(tenant.clients))
-    assert tenant.clients[0].owner(tenant.busy[0].name) == USER, "the access point did not enforce its user"
+    assert tenant.clients[0].owner_of(tenant.busy[0].name) == USER, "the access point did not enforce its user"
     since = tenant.moment()
     run.cluster.must("replication", "sync", jobs.id)
     run.cluster.must("replication", "delete", jobs.id)

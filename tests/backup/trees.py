@@ -10,7 +10,7 @@ import struct
 import sys
 
 sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / name) for name in ("cli", "releases")]
-nfs = importlib.import_module("client")
+nfs = importlib.import_module("nfs_client")
 opaque, putfh, text, u32 = nfs.opaque, nfs.putfh, nfs.text, nfs.u32
 
 FIFO, NXIO = 7, 6

@@ -10,14 +10,10 @@ import json
 import os
 import socket
 import subprocess
-import sys
 import unittest
 
 import dev
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "releases"))
-from client import ANONYMOUS, Client, mode_attribute, putfh
-from shared import opaque, u32
+from nfs_client import ANONYMOUS, Client, mode_attribute, opaque, putfh, u32
 
 
 class AuditTest(unittest.TestCase):

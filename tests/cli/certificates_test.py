@@ -19,6 +19,7 @@ import unittest
 import urllib.request
 
 import dev
+import launcher
 import nfs
 from dev import wait
 
@@ -105,8 +106,7 @@ class Host:
 
     def start(self, role, config, name=None):
         name = name or role
-        with open(self.path(name + ".log"), "a") as log:
-            process = subprocess.Popen([dev.OPENEFS, role, "--config", config], stdout=log, stderr=log)
+        process = launcher.start_role(dev.OPENEFS, role, config, self.path(name + ".log"))
         self.processes.append(process)
         wait(lambda: "cli.serving" in self.log(name) or process.poll() is not None)
         assert process.poll() is None, self.log(name)

@@ -18,6 +18,7 @@ import tempfile
 import unittest
 
 import dev
+import launcher
 import nfs
 from replicas_test import CLUSTER_ID
 
@@ -127,6 +128,26 @@ class Classes(unittest.TestCase):
                     segment.write(bytes(logged_bytes(path)))
             self.read_all()
 
+    def test_a_replica_has_its_own_policy(self):
+        def run(*words):
+            done = self.dev.run(*words)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return done.stdout
+        self.start(2)
+        source = self.id
+        self.id = re.search(r"replicates to (fs-\w+)", run("replication", "create", source))[1]
+        self.address = re.search(r"(\S+):/ ", run("mount-target", "create", self.id))[1]
+        run("fs", "update", self.id, "--ia-after", "1", "--back-after-access")
+        self.go_to_day(2)
+        self.await_classes(ALL_BYTES, 0)
+        await_cold_bytes(self.dev.run, source, 0, 0)
+        self.assertEqual(json.loads(run("replication", "sync", source, "--json"))["Destinations"][0]["Sync"]["Bytes"], 0)
+        with self.mount() as client:
+            for name, data in FILES.items():
+                dev.wait(lambda: client.read_whole(name, len(data)) == data)
+        self.await_classes(0, 0)
+        run("fsck")
+
     def test_one_zone_keeps_data_on_its_own_nodes(self):
         for nodes, factor in (2, 2.0), (6, 1.5):
             self.start(nodes, "--zone", "az-b")
@@ -183,9 +204,7 @@ class Cluster:
         config = {"cluster_id": CLUSTER_ID, "az": self.zone(node), "node_id": node, "data_dir": str(path), "allow_plaintext": True,
                   "metadata_nodes": self.members, **settings}
         path.with_suffix(".yaml").write_text(json.dumps(config))
-        with open(path.with_suffix(".log"), "a") as log:
-            self.processes[role, node] = subprocess.Popen([dev.OPENEFS, role, "--config", path.with_suffix(".yaml")],
-                                                          env={**os.environ, **variables}, stdout=log, stderr=log)
+        self.processes[role, node] = launcher.start_role(dev.OPENEFS, role, path.with_suffix(".yaml"), path.with_suffix(".log"), **variables)
 
     def kill(self, role, nodes):
         for node in nodes:

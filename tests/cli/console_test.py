@@ -10,7 +10,6 @@ import os
 import re
 import shutil
 import socket
-import sys
 import tempfile
 import unittest
 import urllib.error
@@ -18,9 +17,7 @@ import urllib.request
 
 import dev
 import nfs
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "releases"))
-from client import Client
+from nfs_client import Client
 
 try:
     from selenium import webdriver
@@ -372,6 +369,24 @@ class ConsoleTest(unittest.TestCase):
         self.see("2 of 5")
         self.fill_in("Delete the quota of the file system")
         self.see("No quotas")
+        self.assert_quiet()
+
+    def test_default_quotas(self):
+        _, target = self.open_new("homes", "Quotas")
+        with self.mount(target) as client:
+            self.assertEqual({client.mkdir(b"home%d" % number) for number in range(101)}, {nfs.OK})
+            self.assertEqual(client.write(b"home100/file", b"x"), nfs.OK)
+        self.fill_in("Set quota", "Each", "/", "", "9")
+        self.see("The 100 fullest of 101")
+        self.see("2 of 9", "tbody tr:nth-child(2)")
+        self.fill_in("Override the quota of /home100", "", "4")
+        self.see("2 of 4")
+        self.press("List all")
+        self.press("Next page")
+        self.press("Fullest")
+        self.fill_in("Delete the quota of each directory in /")
+        self.gone("1 of 9")
+        self.see("2 of 4")
         self.assert_quiet()
 
     def test_tags(self):

@@ -25,6 +25,8 @@ import unittest.mock
 import boto3
 import botocore.config
 
+import dev
+import launcher
 import nfs
 from aws_mock import AwsMock
 from ports import free_port
@@ -33,16 +35,11 @@ from waiting import wait_for
 OPENEFS = ""
 LIMIT_SECONDS = 120
 ZONES = ("az-a", "az-b", "az-c")
-NFS_PORT = 12049
+NFS_PORT = launcher.NFS_PORT
 
 
 def nfs_null(host):
-    """Calls NFS's NULL procedure and returns the reply's accept state (0 is success)."""
-    call = struct.pack(">10I", 7, 0, 2, 100003, 4, 0, 0, 0, 0, 0)
-    with socket.create_connection((host, NFS_PORT), timeout=10) as connection:
-        connection.sendall(struct.pack(">I", 0x80000000 | len(call)) + call)
-        reply = connection.recv(4096)
-    return struct.unpack(">I", reply[24:28])[0]
+    return dev.nfs_null(host, NFS_PORT)
 
 
 def serves_nfs(host):
@@ -52,74 +49,9 @@ def serves_nfs(host):
         return False
 
 
-def is_free(host, port):
-    with socket.socket() as probe:
-        try:
-            probe.bind((host, port))
-            return True
-        except OSError:
-            return False
-
-
-class Host:
-    """An address, its directories, and the processes that `init` and `join` ask for."""
-
+class Host(launcher.Host):
     def __init__(self, net, number, directory):
-        self.address = "127.%d.%d.11" % (net, number)
-        self.directory = os.path.join(directory, "host%d" % number)
-        self.roles = {}
-
-    def path(self, *names):
-        return os.path.join(self.directory, *names)
-
-    def options(self, zone):
-        return ["--az", zone, "--address", self.address, "--nfs-port", str(NFS_PORT),
-                "--config-dir", self.path("etc"), "--data-dir", self.path("data")]
-
-    def set_up(self, *words):
-        """Runs a command and, as it asks for them, the roles. Returns how it ended and what it said."""
-        errors = []
-        with subprocess.Popen([OPENEFS, "cluster", *words], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
-            for line in process.stderr:
-                asked = re.fullmatch(r"  openefs (\w+) --config (\S+)\n", line)
-                if asked:
-                    self.start(*asked.groups())
-                else:
-                    errors.append(line.rstrip("\n"))
-            said = process.stdout.read()
-        return process.returncode, said, [line for line in errors if line]
-
-    def start(self, role, config):
-        running = self.roles.get(config)
-        if running is not None and running.poll() is None:
-            return
-        with open(config + ".log", "a") as log:
-            # Linux shares the processors between sessions. In the test's session all roles together would get as much
-            # as one process of another test's cluster, and time out. They still end with the test.
-            self.roles[config] = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", OPENEFS, role, "--config", config],
-                                                  stdout=log, stderr=log, start_new_session=True)
-
-    def stop(self, number=signal.SIGTERM):
-        for process in self.roles.values():
-            process.send_signal(number)
-        for process in self.roles.values():
-            process.wait(timeout=LIMIT_SECONDS)
-
-    def restart(self):
-        self.stop()
-        for config in list(self.roles):
-            self.start(re.match(r"[a-z]+", os.path.basename(config))[0], config)
-
-    def run(self, *words, typed=""):
-        """Runs a command with this host's control node's configuration. Returns the same as set_up."""
-        ended = subprocess.run([OPENEFS, *words, "--config", self.path("etc/control.yaml")], input=typed,
-                               capture_output=True, text=True, timeout=LIMIT_SECONDS)
-        return ended.returncode, ended.stdout, ended.stderr.splitlines()
-
-    def status(self):
-        said = subprocess.run([OPENEFS, "cluster", "status", "--json", "--config", self.path("etc/control.yaml")],
-                              capture_output=True, text=True, timeout=LIMIT_SECONDS)
-        return json.loads(said.stdout) if said.returncode == 0 else {"serving": False, "whole": False, "error": said.stderr}
+        super().__init__(net, number, directory, OPENEFS)
 
 
 class Hosts(unittest.TestCase):
@@ -127,7 +59,7 @@ class Hosts(unittest.TestCase):
 
     def setUp(self):
         self.directory = tempfile.mkdtemp(prefix="openefs-join-test-")
-        net = next(net for net in random.sample(range(20, 250), 200) if is_free("127.%d.1.11" % net, 7001))
+        net = launcher.free_net()
         self.hosts = [Host(net, number + 1, self.directory) for number in range(self.HOSTS)]
 
     def tearDown(self):
@@ -338,8 +270,13 @@ class JoinTest(Hosts):
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         wait_for(lambda: b"\nopenefs_cluster_data_safety 2\n" in direct.open(f"http://{host.address}:9104/metrics").read(),
                  "the alerts get the verdict")
-        wait_for(lambda: re.search(rb'\nopenefs_zone_nfs_state{zone="az-a"} \d\n', direct.open(f"http://{host.address}:9104/metrics").read()),
-                 "the alerts get the result of the probe")
+        # A placement group from before the widening may still take writes. None does while only az-a has data nodes.
+        last_of_b, = (process for config, process in self.hosts[1].roles.items() if "datanode" in os.path.basename(config))
+        last_of_b.send_signal(signal.SIGSTOP)
+        wait_for(lambda: re.search(rb'\nopenefs_zone_nfs_state{zone="az-a"} [13]\n', direct.open(f"http://{host.address}:9104/metrics").read()),
+                 "the alerts learn that the probe waits, as writes do")
+        last_of_b.send_signal(signal.SIGCONT)
+        wait_for(lambda: host.status()["data_nodes"][1]["status"] == "up", "the data node is back")
 
     def test_a_cluster_that_has_grown_is_widened(self):
         first = self.hosts[0]

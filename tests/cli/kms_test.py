@@ -13,6 +13,7 @@ import unittest
 import unittest.mock
 
 import dev
+import launcher
 
 try:
     from botocore.exceptions import ClientError
@@ -187,9 +188,7 @@ class ServersTest(unittest.TestCase):
 
     def serve(self, name, root_key):
         path, address = self.configure(name, root_key)
-        log = open(path + ".log", "w")
-        server = subprocess.Popen([dev.OPENEFS, "control", "--config", path], stdout=log, stderr=log)
-        self.addCleanup(log.close)
+        server = launcher.start_role(dev.OPENEFS, "control", path, path + ".log")
         self.addCleanup(server.wait)
         self.addCleanup(server.terminate)
         host, port = address.split(":")

@@ -14,15 +14,12 @@ import re
 import shutil
 import struct
 import subprocess
-import sys
 import unittest
 
 import classes_test
 import dev
 from waiting import wait_for
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "releases"))
-from client import ANONYMOUS, IO_BYTES, SAVEFH, Client, putfh, status_of, u32
+from nfs_client import ANONYMOUS, IO_BYTES, SAVEFH, Client, putfh, status_of, u32
 
 MIB = 1 << 20
 NFS4ERR_IO = 5

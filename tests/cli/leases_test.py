@@ -5,9 +5,7 @@ usage: leases_test.py OPENEFS_BINARY
 """
 
 import json
-import os
 import re
-import sys
 import time
 import unittest
 import urllib.request
@@ -15,9 +13,7 @@ import urllib.request
 import dev
 from nfs import DELAY, u32
 from ports import free_port
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "releases"))
-from client import ACCESS, ANONYMOUS, NOENT, Client, Refused, mode_attribute, putfh, status_of, text
+from nfs_client import ACCESS, ANONYMOUS, NOENT, Client, Refused, mode_attribute, putfh, status_of, text
 
 PUBLISHED_S = 0.3  # a front-end publishes these metrics four times a second
 
@@ -92,10 +88,7 @@ class LeasesTest(unittest.TestCase):
         self.warm(client.read, file)
 
         def read_once():
-            status, results = client.send(u32(53) + client.session + u32(client.sequence + 1, 0, 0, 0),
-                                          putfh(file), u32(25) + ANONYMOUS + u32(0, 0, 1 << 17))
-            client.sequence += results[4:8] == u32(0)
-            return status
+            return client.request(putfh(file), u32(25) + ANONYMOUS + u32(0, 0, 1 << 17))[0]
         kms.disable_key(KeyId=key)
         dev.wait(lambda: read_once() == DELAY)
         self.assertEqual({read_once() for _ in range(20)}, {DELAY})

@@ -5,9 +5,7 @@ usage: locks_test.py OPENEFS_BINARY
 """
 
 import json
-import os
 import re
-import sys
 import unittest
 
 from botocore.auth import SigV4Auth
@@ -17,9 +15,7 @@ from botocore.httpsession import URLLib3Session
 
 import dev
 from nfs import u32
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "releases"))
-from client import STALE, Client, putfh, status_of, text
+from nfs_client import STALE, Client, putfh, status_of, text
 
 DENIED, BADSESSION = 10010, 10052
 

@@ -116,6 +116,17 @@ class MeteringTest(Cluster):
             dev.wait(slowed)
         self.assertNotIn("SLOWED", self.say("fs describe free"))
 
+    def test_describe_does_not_call_a_file_system_below_its_limit_slowed(self):
+        writes = 500  # The token bucket starts empty, which may delay the first few. They stay below one percent.
+        made = self.ask("fs create roomy --highest-mibps 1000")
+        with nfs.Client(made["MountTargets"][0]["IpAddress"], self.dev.nfs_port) as client:
+            for _ in range(writes):
+                self.assertEqual(client.write(b"file", b"data"), nfs.OK)
+        roomy = [{"Name": "FileSystemId", "Value": made["FileSystemId"]}]
+        dev.wait(lambda: sum(point["SampleCount"] for point in self.statistics("DataWriteIOBytes", Dimensions=roomy)) == writes)
+        self.assertEqual(self.ask("fs describe roomy")["Meter"]["Throughput"]["PermittedThroughput"], 1000 << 20)
+        self.assertNotIn("SLOWED", self.say("fs describe roomy"))
+
     def test_a_life_cycle_is_changed_in_parts(self):
         self.say("fs create cold --no-mount-targets --ia-after 30 --back-after-access")
         self.say("fs update cold --archive-after 90 --throughput-mode elastic")

@@ -5,18 +5,14 @@ usage: packing_test.py OPENEFS_BINARY
 """
 
 import json
-import os
 import random
 import re
-import sys
 import unittest
 import urllib.request
 
 import dev
 from ports import free_port
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "releases"))
-from client import Client
+from nfs_client import Client
 
 FILES, FILE_BYTES = 256, 8192  # two full packs
 PACKED = 'openefs_job_items_total{job="pack_files"}'

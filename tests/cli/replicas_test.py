@@ -21,6 +21,7 @@ import time
 import unittest
 
 import nfs
+from launcher import start_role
 from ports import free_port
 from waiting import wait_for
 
@@ -68,8 +69,7 @@ class Cluster:
 
     def start(self, role, node, members=(1, 2, 3)):
         config = self.config(role, node, members)
-        with open(self.log_path(role, node), "a") as log:
-            process = subprocess.Popen([OPENEFS, role, "--config", config], stdout=log, stderr=log)
+        process = start_role(OPENEFS, role, config, self.log_path(role, node))
         self.processes[role, node] = process
         return process
 
@@ -79,8 +79,7 @@ class Cluster:
         config = os.path.join(self.directory, role + ".yaml")
         with open(config, "w") as file:
             file.write("".join(shared) + "\n".join(settings))
-        with open(self.log_path(role, 1), "a") as log:
-            self.processes[role, 1] = subprocess.Popen([OPENEFS, role, "--config", config], stdout=log, stderr=log)
+        self.processes[role, 1] = start_role(OPENEFS, role, config, self.log_path(role, 1))
 
     def stop(self, role, node, number=signal.SIGTERM):
         process = self.processes.pop((role, node))

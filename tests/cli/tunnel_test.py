@@ -35,8 +35,7 @@ class Kernel(nfs.Client):
         self.create_session()
 
     def connect(self):
-        self.connection = socket.create_connection(self.entrance, timeout=dev.PATIENCE_S, source_address=("", next(SOURCE_PORTS)))
-        self.answers = self.connection.makefile("rb")
+        self.use(socket.create_connection(self.entrance, timeout=dev.PATIENCE_S, source_address=("", next(SOURCE_PORTS))))
 
 
 def ports_of_relay():

@@ -37,14 +37,14 @@ class TlsClient(nfs.Client):
     """Takes any certificate, which the test then checks."""
 
     def create_session(self):
+        self.connect()
         probe(self.connection)
         self.answers.close()
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname = False
         context.verify_mode = ssl.CERT_NONE
         context.set_alpn_protocols(["sunrpc"])
-        self.connection = context.wrap_socket(self.connection)
-        self.answers = self.connection.makefile("rb")
+        self.use(context.wrap_socket(self.connection))
         super().create_session()
 
 

@@ -8,17 +8,15 @@ usage: bench.py --openefs OPENEFS_BINARY [unittest arguments]
 import argparse
 import json
 import os
-import shutil
 import signal
-import socket
-import struct
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cli"))
+import launcher
+import nfs_client
 from ports import free_port
 
 OPENEFS = ""
@@ -32,72 +30,19 @@ WORKLOADS = """getattr lookup access readdir create unlink rename rename-across 
 MIXES = WORKLOADS[-5:]
 
 
-class Dev:
-    """An `openefs dev` in a directory of its own."""
-
+class Dev(launcher.Dev):
     def __init__(self):
-        self.directory = tempfile.mkdtemp(prefix="openefs-bench-test-")
-        self.data_dir = os.path.join(self.directory, "data")
-        self.port = free_port()
-        self.start()
-
-    def start(self):
-        self.process = subprocess.Popen(
-            [OPENEFS, "dev", "--data-dir", self.data_dir, "--listen", "127.0.0.1", "--nfs-port",
-             str(self.port), "--metrics-listen", ""], stdout=subprocess.PIPE,
-            stderr=subprocess.DEVNULL, text=True)
-        assert self.process.stdout.readline().startswith("mount -t nfs4 ")
-
-    def kill(self):
-        self.process.send_signal(signal.SIGKILL)
-        self.process.wait(START_SECONDS)
-        self.process.stdout.close()
+        super().__init__("--listen", "127.0.0.1", program=OPENEFS)
+        self.port, self.data_dir = self.nfs_port, os.path.join(self.directory, "data")
 
     def remove(self):
         self.kill()
-        shutil.rmtree(self.directory, ignore_errors=True)
-
-
-def u32(*values):
-    return struct.pack(f">{len(values)}I", *values)
-
-
-def opaque(data):
-    return u32(len(data)) + data + bytes(-len(data) % 4)
-
-
-def compound(connection, *operations):
-    """Calls COMPOUND and returns what stands behind the number of results; all must be well."""
-    call = u32(7, 0, 2, 100003, 4, 1, 0, 0, 0, 0) + opaque(b"") + u32(1, len(operations))
-    call += b"".join(operations)
-    connection.sendall(u32(0x80000000 | len(call)) + call)
-    mark = struct.unpack(">I", connection.recv(4, socket.MSG_WAITALL))[0]
-    reply = connection.recv(mark & 0x7FFFFFFF, socket.MSG_WAITALL)
-    assert struct.unpack(">I", reply[24:28])[0] == 0, reply
-    return reply[36:]
+        self.stop()
 
 
 def names_in_root(port):
-    """A listing of the root by a client of a few lines: EXCHANGE_ID, CREATE_SESSION, READDIR."""
-    channel = u32(0, 65536, 65536, 4096, 16, 1, 0)
-    with socket.create_connection(("127.0.0.1", port), timeout=10) as connection:
-        owner = opaque(b"lister %d" % time.monotonic_ns())
-        exchanged = compound(connection, u32(42) + bytes(8) + owner + u32(0, 0, 0))
-        client = exchanged[8:20]
-        created = compound(connection, u32(43) + client + u32(0) + channel + channel + u32(1, 1, 0))
-        session = created[8:24]
-        sequence = u32(53) + session + u32(1, 0, 0, 0)
-        compound(connection, sequence, u32(58, 0))
-        sequence = u32(53) + session + u32(2, 0, 0, 0)
-        listed = compound(connection, sequence, u32(24),
-                          u32(26) + bytes(16) + u32(32768, 32768, 0))
-    at = 8 + 36 + 8 + 8 + 8  # SEQUENCE, PUTROOTFH, READDIR's status, its verifier
-    names = []
-    while listed[at:at + 4] == u32(1):
-        length = struct.unpack(">I", listed[at + 12:at + 16])[0]
-        names.append(listed[at + 16:at + 16 + length].decode())
-        at += 16 + length + -length % 4 + 8  # no attributes: an empty bitmap and an empty list
-    return names
+    with nfs_client.Client(("127.0.0.1", port)) as client:
+        return client.names(client.mount())
 
 
 def bench(port, *arguments, **options):
@@ -290,7 +235,7 @@ class BenchFaultTest(unittest.TestCase):
                          "--files", "64", "--seconds", "4", "--json", "-")
         self.dev.kill()
         time.sleep(0.3)  # some requests find nobody at all
-        self.dev.start()
+        self.dev.start(self.dev.port)
         code, output, errors = self.finish_bench()
         self.assertEqual(code, 0, output + errors)
         small_write = json.loads(output)[0]
@@ -312,7 +257,7 @@ class BenchFaultTest(unittest.TestCase):
         code, output, errors = self.finish_bench()
         self.assertNotEqual(code, 0)
         self.assertIn("cannot connect", output + errors)
-        self.dev.start()
+        self.dev.start(self.dev.port)
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ import sys
 
 from system import SOURCE, System
 
-from client import Client
+from nfs_client import Client
 
 SUITES = {"12": "bookworm", "13": "trixie"}
 

@@ -16,7 +16,7 @@ import tempfile
 
 from system import System
 
-from client import Client
+from nfs_client import Client
 from cluster import DATA, METADATA, NODES, Cluster, id_of
 from shared import THIRD, wait_for
 

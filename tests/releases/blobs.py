@@ -5,7 +5,7 @@ import random
 import re
 import struct
 
-from client import IO_BYTES
+from nfs_client import IO_BYTES
 from clock import DAY_S
 from protection import assert_same, connect, tree_at
 from shared import wait_for

@@ -3,7 +3,7 @@
 import json
 import re
 
-from client import Client
+from nfs_client import Client
 from cluster import NFS_PORT, NODES
 from shared import FIRST, FOURTH, THIRD, is_from
 

@@ -10,7 +10,7 @@
 
 import time
 
-from client import STALE, Client, status_of
+from nfs_client import STALE, Client, status_of
 from cluster import NFS_PORT, role_of
 from protection import assert_same, connect, tree_at
 from shared import wait_for

@@ -4,7 +4,7 @@ import json
 import random
 import re
 
-from client import DQUOT, ROFS, Client, status_of
+from nfs_client import DQUOT, ROFS, Client, status_of
 from cluster import NFS_PORT
 from shared import wait_for
 

@@ -18,7 +18,7 @@ import boto3
 import audit
 import interface
 from blobs import Blobs
-from client import ACCESS, NOENT, ROFS, STALE, Client, status_of
+from nfs_client import ACCESS, NOENT, ROFS, STALE, Client, status_of
 from clock import DAY_S
 from cluster import API_PORT, DATA, METADATA, NFS_PORT, NODES, Cluster, role_of, zone_of
 from leases import Leases
@@ -403,6 +403,10 @@ class FourthRelease(ThirdRelease):
         blobs.change(0)
         Leases(self.cluster, manifest["leases"]).check(0)
         audit.check(self.cluster, manifest["audit"], self.assert_contains, "first")
+        fs = manifest["mounts"][0]["id"]
+        for words in (("user-groups", "set", "--passwd", "/etc/passwd", "--group", "/etc/group"), ("fs", "update", fs, "--user-groups", "on"),
+                      ("quota", "set", fs, "--each-in", "/", "--files", 9)):
+            self.assert_refused("before `openefs cluster upgrade`", *words, "--config", self.cluster.config("control-1"))
         self.cluster.admin("fsck")
 
     def check_after_upgrade(self, manifest):

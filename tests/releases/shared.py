@@ -11,8 +11,6 @@ FEATURE_VERSIONS = {FIRST: 1, SECOND: 27, THIRD: 28, FOURTH: 29}
 
 sys.path.append(str(SOURCE / "tests" / "cli"))
 logged_violations = importlib.import_module("violations").logged_violations
-opaque = importlib.import_module("nfs").opaque
-u32 = importlib.import_module("nfs").u32
 wait_for = importlib.import_module("waiting").wait_for
 
 

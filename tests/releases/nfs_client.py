@@ -1,0 +1,1 @@
+../harness/nfs_client.py
