@@ -4,7 +4,7 @@
 
 #include "absl/hash/hash.h"
 #include "metadata/contract/client_id.h"
-#include "metadata/contract/mutations.h"
+#include "metadata/contract/operation_properties.h"
 #include "metadata/contract/replay_slots.h"
 #include "metadata/ops/driver/table.h"
 #include "metadata/service/request_check.h"
@@ -20,66 +20,21 @@ bool LooksAtOthers(const pb::Open& open) {
   return open.share_deny() != 0 || open.delegate_for_ms() != 0;
 }
 
-// An operation that is not listed may touch anything.
 ScopeKind ReachOf(const pb::Operation& operation) {
-  switch (operation.kind_case()) {
-    case pb::Operation::kWriteCommit:
-    case pb::Operation::kSetAttr:
-    case pb::Operation::kSetXattr:
-    case pb::Operation::kRemoveXattr:
-    case pb::Operation::kAllocate:
-    case pb::Operation::kDeallocate:
-    case pb::Operation::kCopyRange:
-    case pb::Operation::kCloneRange:
-    case pb::Operation::kCreate:
-    case pb::Operation::kLink:
-    case pb::Operation::kCommitMerge:
-    case pb::Operation::kCommitRelocation:
-    case pb::Operation::kTrackExtents:
-    case pb::Operation::kCommitPack:
-    case pb::Operation::kTendPackQueue:
-    case pb::Operation::kRaiseRules:
-    case pb::Operation::kDelegReturn:
-    case pb::Operation::kRecordIo:
-    case pb::Operation::kNoteAccess:
-    case pb::Operation::kPutQuota:
-    case pb::Operation::kSyncQuota:
-    case pb::Operation::kLendQuota:
-    case pb::Operation::kCountOwners:
-    case pb::Operation::kLabelTree:
-    case pb::Operation::kLabelInode:
-    case pb::Operation::kApplyLifecycle:
-    case pb::Operation::kFenceLeg:
-    case pb::Operation::kAdmitGuest:
-    case pb::Operation::kNoteUsage:
-    // No step changes the rows of clients that they touch. The notes that a step writes come after
-    // those that they remove (metadata/migration/changed_rows.h).
-    case pb::Operation::kSendRows:
-    case pb::Operation::kTakeRows:
-    case pb::Operation::kDropRows:
+  using Reach = OperationProperties::Reach;
+  switch (PropertiesOf(operation).reach) {
+    case Reach::kSlot:
       return ScopeKind::kSlot;
-    // CLOSE looks at others' opens only if the file is unlinked, and steps on those run alone.
-    case pb::Operation::kClose:
-    case pb::Operation::kOpenConfirm:
-    case pb::Operation::kOpenDowngrade:
-    case pb::Operation::kLock:
-    case pb::Operation::kUnlock:
-    case pb::Operation::kFreeStateid:
-    case pb::Operation::kReleaseLockOwner:
-    case pb::Operation::kRefuseWrite:
+    case Reach::kClient:
       return ScopeKind::kClient;
-    case pb::Operation::kOpen:
+    case Reach::kByOpen:
       return LooksAtOthers(operation.open()) ? ScopeKind::kFileSystem : ScopeKind::kClient;
-    case pb::Operation::kApplyRows:
-    case pb::Operation::kRevertRows:
-    // Which file loses a name is known only when they are applied.
-    case pb::Operation::kRemove:
-    case pb::Operation::kRename:
-    case pb::Operation::kEndLeg:
+    case Reach::kFs:
       return ScopeKind::kFileSystem;
-    default:
-      return IsMutating(operation) ? ScopeKind::kGroup : ScopeKind::kSlot;
+    case Reach::kGroup:
+      break;
   }
+  return ScopeKind::kGroup;
 }
 
 ScopeKind ReachOf(const pb::SegmentRequest& request) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "metadata/contract/mutations.h"
+#include "metadata/contract/operation_properties.h"
 #include "metadata/contract/shard_choice.h"
 #include "metadata/kv/transaction.h"
 #include "metadata/ops/driver/segment.h"
@@ -17,27 +18,19 @@ namespace openefs::metadata {
 namespace {
 
 bool MayAdd(const pb::Operation& operation) {
-  switch (operation.kind_case()) {
-    case pb::Operation::kCreate:
-    case pb::Operation::kLink:
-    case pb::Operation::kWriteCommit:
-    case pb::Operation::kBeginSnapshot:
-    case pb::Operation::kSetXattr:
-    case pb::Operation::kAllocate:
-    case pb::Operation::kCopyRange:
-    case pb::Operation::kCloneRange:
-    case pb::Operation::kApplyLifecycle:  // a row for every file
-    case pb::Operation::kApplyRows:
-    case pb::Operation::kTakeRows:
-    case pb::Operation::kTrackExtents:
-      return true;
-    case pb::Operation::kRevertRows:
-      return !operation.revert_rows().undoes();
-    case pb::Operation::kOpen:
-      return operation.open().create_mode() != pb::Open::NO_CREATE;
-    default:
+  using Growth = OperationProperties::Growth;
+  switch (PropertiesOf(operation).growth) {
+    case Growth::kSame:
       return false;
+    case Growth::kIfRedo:
+      return !operation.revert_rows().undoes();
+    case Growth::kIfNew:
+      return operation.open().create_mode() != pb::Open::NO_CREATE;
+    case Growth::kAdds:
+    case Growth::kBulk:
+      break;
   }
+  return true;
 }
 
 bool FreesData(const pb::Operation& operation) {
@@ -102,10 +95,9 @@ bool IsGrowthOfClient(const pb::SegmentRequest& request) {
 bool IsGrowthOfJob(const pb::SegmentRequest& request) {
   return std::ranges::any_of(request.operations(), [](const pb::Operation& operation) {
     // Early moves free the disk where metadata and data share one.
-    const bool is_transition =
-        operation.has_apply_lifecycle() && !operation.apply_lifecycle().early();
-    return operation.has_apply_rows() || operation.has_take_rows() ||
-           operation.has_track_extents() || is_transition || operation.create().allow_regular();
+    if (operation.apply_lifecycle().early()) return false;
+    return PropertiesOf(operation).growth == OperationProperties::Growth::kBulk ||
+           operation.create().allow_regular();
   });
 }
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include "common/shards.h"
-#include "metadata/contract/merge_key.h"
+#include "metadata/contract/operation_properties.h"
 #include "metadata/contract/shard_choice.h"
 #include "metadata/state/residence.h"
 
@@ -11,44 +11,7 @@ namespace {
 
 // 0: none.
 FileSystemId NamedBy(const pb::Operation& operation) {
-  switch (operation.kind_case()) {
-    case pb::Operation::kPutFile:
-      return operation.put_file().file().fs_id();
-    case pb::Operation::kPutRoot:
-      return operation.put_root().fs_id();
-    case pb::Operation::kFormatFileSystem:
-      return operation.format_file_system().fs_id();
-    case pb::Operation::kPurgeFileSystem:
-      return operation.purge_file_system().fs_id();
-    case pb::Operation::kCommitMerge:
-      return FileSystemOfMerge(operation.commit_merge().key()).value_or(0);
-    case pb::Operation::kCommitRelocation:
-      return FileSystemOfMerge(operation.commit_relocation().key()).value_or(0);
-    case pb::Operation::kTrackExtents:
-      return operation.track_extents().fs_id();
-    case pb::Operation::kListPackable:
-      return operation.list_packable().fs_id();
-    case pb::Operation::kCommitPack:
-      return operation.commit_pack().fs_id();
-    case pb::Operation::kTendPackQueue:
-      return operation.tend_pack_queue().fs_id();
-    case pb::Operation::kListOldData:
-      return operation.list_old_data().fs_id();
-    case pb::Operation::kReadMeter:
-      return operation.read_meter().fs_id();
-    case pb::Operation::kNoteAccess:
-      return operation.note_access().fs_id();
-    case pb::Operation::kListDueFiles:
-      return operation.list_due_files().fs_id();
-    case pb::Operation::kListEarlyMoves:
-      return operation.list_early_moves().fs_id();
-    case pb::Operation::kApplyLifecycle:
-      return operation.apply_lifecycle().fs_id();
-    case pb::Operation::kFindDirectories:
-      return operation.find_directories().fs_id();
-    default:
-      return 0;
-  }
+  return PropertiesOf(operation).names(operation);
 }
 
 // Only a visit can follow such a file's links, which may lead to other shards.
