@@ -16,6 +16,7 @@ ExtentWindow::ExtentWindow(const Transaction& txn, FileSystemId fs, InodeId inod
       fs_(fs),
       inode_(inode),
       snapshot_(IsInSnapshot(txn, fs, inode) ? LoadSnapshotHead(txn, fs).newest() : 0),
+      is_transferring_(LoadSnapshotHead(txn, fs).transferring()),
       end_(end) {
   const Transaction::Exemption exemption(txn);
   const auto read = [&](uint64_t from, uint64_t to) {
@@ -71,7 +72,8 @@ bool ExtentWindow::HasOtherUsers() const {
 }
 
 bool ExtentWindow::HasOtherUsers(const Extent& extent) const {
-  if (SharesBlob(extent)) return true;
+  // A transfer's extents mirror those of its source, so none may be replaced.
+  if (is_transferring_ || SharesBlob(extent)) return true;
   // The newest snapshot reads every row that has not changed since.
   const Transaction::Exemption exemption(txn_);
   return snapshot_ != 0 &&

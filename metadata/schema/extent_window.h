@@ -48,6 +48,7 @@ class ExtentWindow {
   const FileSystemId fs_;
   const InodeId inode_;
   const uint64_t snapshot_;  // the newest one; 0: none has the file
+  const bool is_transferring_;
   uint64_t end_;
   std::vector<Extent> extents_;
   std::map<BlobId, BlobUse> uses_;

@@ -4,6 +4,7 @@
 #include <boost/endian/conversion.hpp>
 #include <cstring>
 
+#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 
 namespace openefs::metadata {
@@ -61,6 +62,10 @@ bool IsInSnapshot(const Transaction& txn, FileSystemId fs, InodeId inode) {
 bool IsPinned(const Transaction& txn, FileSystemId fs) {
   const pb::SnapshotHead head = LoadSnapshotHead(txn, fs);
   return head.pin() != 0 || head.transferring();
+}
+
+bool IsTieredReplica(const pb::SnapshotHead& head, uint32_t rules) {
+  return rules >= kRulesTieredReplicas && head.read_only() && head.pin() != 0;
 }
 
 }  // namespace openefs::metadata

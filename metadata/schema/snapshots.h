@@ -32,5 +32,7 @@ constexpr bool IsBelowWatermark(InodeId inode, InodeId watermark) {
 bool IsInSnapshot(const Transaction& txn, FileSystemId fs, InodeId inode);
 // Whether the live rows belong to a restore or to replication. Costs as LoadSnapshotHead.
 bool IsPinned(const Transaction& txn, FileSystemId fs);
+// Whether it is a replica whose life cycle goes on as that of any file system, also during a sync.
+bool IsTieredReplica(const pb::SnapshotHead& head, uint32_t rules);
 
 }  // namespace openefs::metadata

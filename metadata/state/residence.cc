@@ -28,10 +28,13 @@ class ServedRows final : public KvIterator {
   }
 
  private:
-  // Between the transfers of a replica its files still change their storage class.
+  // A replica's files change their storage class also during a transfer, which may never rest.
+  // Relocations wait, because they would change the extents that RowApplier is counting.
   bool IsPaused(FileSystemId fs) const {
-    return queue_ != KeyTag::kPurgeQueue ? LoadSnapshotHead(context_.txn, fs).transferring()
-                                         : IsPinned(context_.txn, fs);
+    if (queue_ == KeyTag::kPurgeQueue) return IsPinned(context_.txn, fs);
+    const pb::SnapshotHead head = LoadSnapshotHead(context_.txn, fs);
+    return head.transferring() &&
+           !(queue_ == KeyTag::kMergeQueue && IsTieredReplica(head, context_.environment.rules));
   }
 
   void Settle() {

@@ -209,6 +209,7 @@ std::string Volume::Describe(const pb::Attributes& attributes) {
   portable.clear_file();
   portable.clear_change();
   portable.clear_ia_bytes();
+  portable.clear_archive_bytes();
   std::string text = absl::StrCat(portable.ShortDebugString(), " ", attributes.file().inode(), " ");
   if (attributes.type() == pb::REGULAR) absl::StrAppend(&text, Crc32c(Read(attributes.file())));
   if (attributes.type() == pb::SYMLINK)

@@ -9,7 +9,9 @@ namespace openefs::metadata {
 pb::FsError NoteAccessOp::Apply(OperationContext& context, const Request& request,
                                 pb::OperationResult*) {
   if (request.inodes_size() > kMaxLifecycleFiles) return pb::FS_INVAL;
-  if (IsPinned(context.txn, request.fs_id())) return pb::FS_OK;
+  if (IsPinned(context.txn, request.fs_id()) &&
+      !IsTieredReplica(LoadSnapshotHead(context.txn, request.fs_id()), context.environment.rules))
+    return pb::FS_OK;
   for (const InodeId id : request.inodes()) {
     Inode inode;
     if (!FindInode(context.txn, request.fs_id(), id, &inode)) continue;

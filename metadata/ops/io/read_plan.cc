@@ -7,6 +7,7 @@
 #include "metadata/rules.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/lifecycle.h"
+#include "metadata/schema/snapshots.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/inode.h"
 
@@ -16,6 +17,18 @@ namespace {
 pb::FsError CheckNothingLost(const pb::ReadPlanResult& plan) {
   return std::ranges::any_of(plan.pieces(), &pb::ReadPlanResult::Piece::lost) ? pb::FS_IO
                                                                               : pb::FS_OK;
+}
+
+// Clients of a replica read its pin, but the life cycle knows only the live inode.
+bool IsNewUse(const OperationContext& context, const Inode& inode) {
+  const Transaction& txn = context.txn;
+  const uint64_t now_ms = context.environment.WallMs();
+  if (inode.view == nullptr) return ReadIsNews(txn, inode.fs, inode.record, now_ms);
+  Inode live;
+  return inode.snapshot == 0 &&
+         IsTieredReplica(LoadSnapshotHead(txn, inode.fs), context.environment.rules) &&
+         FindInode(txn, inode.fs, inode.id, &live) &&
+         ReadIsNews(txn, inode.fs, live.record, now_ms);
 }
 
 }  // namespace
@@ -30,10 +43,8 @@ pb::FsError ReadPlanOp::Apply(OperationContext& context, const Request& request,
   const uint64_t begin = std::min(request.offset(), size);
   const uint64_t count = std::min<uint64_t>(std::min(request.count(), kMaxIoBytes), size - begin);
   pb::ReadPlanResult* plan = result->mutable_read_plan();
-  if (context.environment.rules >= kRulesMetering && count > 0 && inode.view == nullptr &&
-      ReadIsNews(context.txn, inode.fs, inode.record, context.environment.WallMs())) {
+  if (context.environment.rules >= kRulesMetering && count > 0 && IsNewUse(context, inode))
     plan->set_note_access(inode.id);
-  }
   const Transaction& rows = inode.Rows(context.txn);
   if (context.environment.rules >= kRulesShortLooks &&
       PlanOneExtent(rows, inode.fs, inode.id, inode.record, begin, count, plan)) {

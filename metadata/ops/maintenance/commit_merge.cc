@@ -129,7 +129,10 @@ uint64_t WritePartOfBlob(const FileData& data, uint64_t offset, const NewBlobPar
 // Returns how far the blob's bytes now reach from the request's offset; 0: it is refused.
 uint64_t TakeMergedBlob(OperationContext& context, const pb::CommitMerge& request, Inode* inode) {
   if (CheckNewBlob(context, request.blob()) != pb::FS_OK) return 0;
-  if (LoadSnapshotHead(context.txn, inode->fs).transferring()) return 0;
+  const pb::SnapshotHead head = LoadSnapshotHead(context.txn, inode->fs);
+  const bool moves_in_replica = IsTieredReplica(head, context.environment.rules) &&
+                                inode->record.moving() && IsPack(context, request);
+  if (head.transferring() && !moves_in_replica) return 0;
   const FileData data = DataOf(context, inode);
   const NewBlobPart part = PartOfCommit(context, request);
   if (IsPack(context, request)) {
