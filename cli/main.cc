@@ -172,6 +172,14 @@ void AddQuotaCommands(CLI::App& app, int* exit_code) {
   AddQuotaDeleteCommand(*quota, exit_code);
 }
 
+void AddUserGroupsCommands(CLI::App& app, int* exit_code) {
+  CLI::App* groups =
+      app.add_subcommand("user-groups", "Let users be in more than the 16 groups that NFS carries");
+  groups->require_subcommand(1);
+  AddUserGroupsSetCommand(*groups, exit_code);
+  AddUserGroupsListCommand(*groups, exit_code);
+}
+
 // What users of file systems need; the API does the same for programs.
 void AddFileSystemCommands(CLI::App& app, int* exit_code) {
   CLI::App* fs = app.add_subcommand("fs", "Manage file systems");
@@ -268,6 +276,7 @@ int main(int argc, char** argv) {
   AddSnapshotCommands(app, &exit_code);
   AddReplicationCommands(app, &exit_code);
   AddQuotaCommands(app, &exit_code);
+  AddUserGroupsCommands(app, &exit_code);
   AddNoticesCommands(app, &exit_code);
   AddKubernetesCommands(app, &exit_code);
   AddExamples(app);

@@ -170,6 +170,8 @@ absl::Status RecoverGroups(metadata::OfflineRecovery& node, const std::vector<Gr
     if (absl::Status done = node.Recover(group); !done.ok()) return done;
     std::printf("group %u is recovered\n", group);
   }
+  if (absl::c_linear_search(groups, kSystemGroup))
+    std::puts("If you upload user groups, upload them again: removed memberships may be back.");
   return absl::OkStatus();
 }
 

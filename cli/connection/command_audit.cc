@@ -29,7 +29,7 @@ constexpr std::string_view kUnauditedWords[] = {
     "status", "stores", "top", "usage", "verify", "clients", "locks",
     // These change only through API calls, which have their own events.
     "access-point", "evict", "jobs", "mount-target", "policy", "quota", "replication",
-    "security-group", "snapshot"};
+    "security-group", "snapshot", "user-groups"};
 
 // These may run while the system group cannot commit, so they start without waiting for it.
 constexpr std::string_view kRepairWords[] = {

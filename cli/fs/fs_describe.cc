@@ -12,6 +12,7 @@
 #include "cli/fs/copy_progress.h"
 #include "cli/fs/meter_text.h"
 #include "cli/fs/mount_targets.h"
+#include "cli/fs/user_groups_text.h"
 #include "cli/input/command.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
@@ -77,6 +78,10 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
   SafePrintf("access  %s\n", access);
   if (file_system.contains("Copy")) SafePrintf("copy    %s\n", CopyText(file_system.at("Copy")));
   if (file_system.contains("DeletionProtection")) std::puts("deletion protection is on");
+  if (file_system.contains("UserGroups")) {
+    OPENEFS_ASSIGN_OR_RETURN(const std::string groups, UserGroupsText(calls));
+    SafePrintf("groups  %s\n", groups);
+  }
   const std::string problem = TextOf(file_system, "KeyProblem");
   if (!problem.empty()) SafePrintf("PROBLEM %s\n", problem);
   if (!key_change->empty()) SafePrintf("data key %s\n", key_change->c_str());

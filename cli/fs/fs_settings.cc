@@ -65,6 +65,10 @@ void AddFsSettingsOptions(CLI::App& command, FsSettings* settings) {
                   "Refuse to delete the file system while this is on")
       ->check(CLI::IsMember({"on", "off"}));
   command
+      .add_option("--user-groups", settings->user_groups,
+                  "Give users in more than 16 groups those of `openefs user-groups set`")
+      ->check(CLI::IsMember({"on", "off"}));
+  command
       .add_option("--throughput-mode", settings->mode,
                   "EFS throughput mode; setting it also enforces its limits")
       ->check(CLI::IsMember({"bursting", "provisioned", "elastic"}));
@@ -113,6 +117,13 @@ absl::Status ApplyDeletionProtection(EfsCalls& calls, const std::string& id,
   const bool enabled = settings.deletion_protection == "on";
   return calls
       .Call("PutDeletionProtection", {{"FileSystemId", id}, {"DeletionProtection", enabled}})
+      .status();
+}
+
+absl::Status ApplyUserGroups(EfsCalls& calls, const std::string& id, const FsSettings& settings) {
+  if (settings.user_groups.empty()) return absl::OkStatus();
+  const bool enabled = settings.user_groups == "on";
+  return calls.Call("PutFileSystemUserGroups", {{"FileSystemId", id}, {"Enabled", enabled}})
       .status();
 }
 

@@ -27,6 +27,7 @@ struct FsSettings {
   std::optional<uint32_t> archive_after_days;
   std::optional<bool> back_after_access;
   std::string deletion_protection;  // "on" or "off"
+  std::string user_groups;          // the same
 };
 void AddFsSettingsOptions(CLI::App& command, FsSettings* settings);
 
@@ -41,6 +42,7 @@ absl::Status ApplyMode(EfsCalls& calls, const std::string& id, const FsSettings&
 absl::Status ApplyLifecycle(EfsCalls& calls, const std::string& id, const FsSettings& settings);
 absl::Status ApplyDeletionProtection(EfsCalls& calls, const std::string& id,
                                      const FsSettings& settings);
+absl::Status ApplyUserGroups(EfsCalls& calls, const std::string& id, const FsSettings& settings);
 absl::Status ApplyLimits(EfsCalls& calls, const std::string& id, const FsSettings& settings,
                          const std::string& owner);
 

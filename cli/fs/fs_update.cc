@@ -111,6 +111,8 @@ std::vector<Step> StepsOf(EfsCalls& calls, const UpdateFsOptions& options, const
            [&] { return ApplyLimits(calls, id, settings, options.owner); }},
           {"deletion protection", !settings.deletion_protection.empty(),
            [&] { return ApplyDeletionProtection(calls, id, settings); }},
+          {"user groups", !settings.user_groups.empty(),
+           [&] { return ApplyUserGroups(calls, id, settings); }},
           {"undeletion", options.undelete, [&] { return UndeleteVolume(calls, id); }},
           {"access", !options.restrictions.empty(), [&] { return Restrict(calls, options, id); }},
           {"data key", options.new_data_key, [&] { return ChangeKey(calls, options, id); }},

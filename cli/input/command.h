@@ -103,6 +103,9 @@ void AddQuotaSetCommand(CLI::App& quota, int* exit_code);
 void AddQuotaListCommand(CLI::App& quota, int* exit_code);
 void AddQuotaDeleteCommand(CLI::App& quota, int* exit_code);
 
+void AddUserGroupsSetCommand(CLI::App& user_groups, int* exit_code);
+void AddUserGroupsListCommand(CLI::App& user_groups, int* exit_code);
+
 void AddAccessPointCreateCommand(CLI::App& access_point, int* exit_code);
 void AddAccessPointListCommand(CLI::App& access_point, int* exit_code);
 void AddAccessPointUpdateCommand(CLI::App& access_point, int* exit_code);

@@ -28,7 +28,7 @@ std::string QuotaTitle(const boost::json::value& quota) {
 
 }  // namespace
 
-void AddQuotaOptions(CLI::App& command, QuotaOptions* options) {
+CLI::App& AddQuotaOptions(CLI::App& command, QuotaOptions* options) {
   command.add_option("file-system", options->file_system, "Id or name")->required();
   CLI::Option_group* which = command.add_option_group("which", "Instead of the whole file system");
   which->add_option_function<std::string>(
@@ -43,6 +43,16 @@ void AddQuotaOptions(CLI::App& command, QuotaOptions* options) {
   which->require_option(0, 1);
   AddEfsOptions(command, options);
   AddAccountOption(command, options);
+  return *which;
+}
+
+CLI::Option* AddEachInOption(CLI::App& which, QuotaOptions* options) {
+  const auto set = [options](const std::string& path) {
+    options->members["Directory"] = path;
+    options->is_default = true;
+  };
+  return which.add_option_function<std::string>(
+      "--each-in", set, "The default for each present and future directory in this one");
 }
 
 absl::StatusOr<boost::json::object> QuotaRequest(EfsCalls& calls, const QuotaOptions& options) {
@@ -53,15 +63,25 @@ absl::StatusOr<boost::json::object> QuotaRequest(EfsCalls& calls, const QuotaOpt
   return members;
 }
 
-void PrintQuotas(const boost::json::array& quotas) {
-  Table table({"QUOTA", "USED", "LIMIT", "FILES", "FILE LIMIT", "STATE", "TAGS OF"});
+void PrintQuotas(const boost::json::array& quotas, const boost::json::array& defaults) {
+  const auto max_bytes = [](const boost::json::value& quota) {
+    return quota.as_object().contains("MaxBytes") ? BytesOf(quota, "MaxBytes") : "none";
+  };
+  const auto max_files = [](const boost::json::value& quota) {
+    return quota.as_object().contains("MaxFiles") ? TextOf(quota, "MaxFiles") : "none";
+  };
+  Table table({"QUOTA", "USED", "LIMIT", "FILES", "FILE LIMIT", "STATE", "SET BY"});
+  for (const boost::json::value& rule : defaults) {
+    const char* each = rule.at("ByOwner").as_bool() ? "each owner in " : "each in ";
+    table.Add({each + TextOf(rule, "Directory"), "-", max_bytes(rule), "-", max_files(rule),
+               "default", ""});
+  }
   for (const boost::json::value& quota : quotas) {
-    const boost::json::object& members = quota.as_object();
-    table.Add({QuotaTitle(quota), BytesOf(quota, "UsedBytes"),
-               members.contains("MaxBytes") ? BytesOf(quota, "MaxBytes") : "none",
-               TextOf(quota, "UsedFiles"),
-               members.contains("MaxFiles") ? TextOf(quota, "MaxFiles") : "none",
-               absl::AsciiStrToLower(TextOf(quota, "State")), TextOf(quota, "TaggedResourceId")});
+    const std::string rule = TextOf(quota, "DefaultOf");
+    table.Add({QuotaTitle(quota), BytesOf(quota, "UsedBytes"), max_bytes(quota),
+               TextOf(quota, "UsedFiles"), max_files(quota),
+               absl::AsciiStrToLower(TextOf(quota, "State")),
+               rule.empty() ? TextOf(quota, "TaggedResourceId") : "default of " + rule});
   }
   table.Print();
 }

@@ -11,7 +11,7 @@ namespace {
 absl::Status RunQuotaDelete(EfsCalls& calls, const QuotaOptions& options) {
   const auto request = QuotaRequest(calls, options);
   if (!request.ok()) return request.status();
-  return calls.Call("DeleteQuota", *request).status();
+  return calls.Call(options.is_default ? "DeleteDefaultQuota" : "DeleteQuota", *request).status();
 }
 
 }  // namespace
@@ -19,7 +19,7 @@ absl::Status RunQuotaDelete(EfsCalls& calls, const QuotaOptions& options) {
 void AddQuotaDeleteCommand(CLI::App& quota, int* exit_code) {
   auto options = std::make_shared<QuotaOptions>();
   CLI::App* command = quota.add_subcommand("delete", "Delete a quota; its files stay");
-  AddQuotaOptions(*command, options.get());
+  AddEachInOption(AddQuotaOptions(*command, options.get()), options.get());
   command->callback([options, exit_code] {
     *exit_code =
         RunEfsCommand(*options, [&](EfsCalls& calls) { return RunQuotaDelete(calls, *options); });

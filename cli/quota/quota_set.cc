@@ -23,9 +23,14 @@ void AddQuotaLimitOption(CLI::App& group, const char* flag, const char* member,
 absl::Status RunQuotaSet(EfsCalls& calls, const QuotaOptions& options) {
   const auto request = QuotaRequest(calls, options);
   if (!request.ok()) return request.status();
-  const auto quota = calls.Call("PutQuota", *request);
+  const auto quota = calls.Call(options.is_default ? "PutDefaultQuota" : "PutQuota", *request);
   if (!quota.ok()) return quota.status();
-  options.json ? PrintJson(*quota) : PrintQuotas(boost::json::array(1, boost::json::value(*quota)));
+  const boost::json::array one(1, boost::json::value(*quota));
+  if (options.json) {
+    PrintJson(*quota);
+  } else {
+    options.is_default ? PrintQuotas({}, one) : PrintQuotas(one);
+  }
   return absl::OkStatus();
 }
 
@@ -34,13 +39,19 @@ absl::Status RunQuotaSet(EfsCalls& calls, const QuotaOptions& options) {
 void AddQuotaSetCommand(CLI::App& quota, int* exit_code) {
   auto options = std::make_shared<QuotaOptions>();
   CLI::App* command = quota.add_subcommand("set", "Create a quota or change its limits");
-  AddQuotaOptions(*command, options.get());
+  CLI::Option* each_in = AddEachInOption(AddQuotaOptions(*command, options.get()), options.get());
   CLI::Option_group* limits =
       command->add_option_group("limits", "An omitted limit stays as it is");
   AddQuotaLimitOption(*limits, "--bytes", "MaxBytes", control::ParseByteLimit,
                       "Such as 10G or 1.5TiB, or none", options.get());
   AddQuotaLimitOption(*limits, "--files", "MaxFiles", control::ParseFileLimit,
                       "Such as 5000 or 1M, or none", options.get());
+  limits
+      ->add_flag_function(
+          "--by-owner,!--no-by-owner",
+          [options](int64_t count) { options->members["ByOwner"] = count > 0; },
+          "Whether the default limits the owner of each directory, instead of the directory")
+      ->needs(each_in);
   limits->require_option();
   command->callback([options, exit_code] {
     *exit_code =

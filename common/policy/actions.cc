@@ -85,6 +85,11 @@ constexpr const char* kOpenefsActions[] = {"ClientTunnel",
                                            "PutFileAudit",
                                            "ListFileEvents",
                                            "PutQuota",
+                                           "PutDefaultQuota",
+                                           "DeleteDefaultQuota",
+                                           "PutFileSystemUserGroups",
+                                           "DescribeUserGroups",
+                                           "UpdateUserGroups",
                                            "UpdateAccessPointLimits",
                                            "UpdateFileSystemLimits"};
 

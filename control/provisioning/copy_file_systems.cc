@@ -210,6 +210,8 @@ absl::Status MakeCopyAvailable(metadata::RecordStore& records, Draft& draft,
     OPENEFS_ASSIGN_OR_RETURN(rules, ReadAccessRules(records, *source));
     if (source->has_lifecycle()) *target.mutable_lifecycle() = source->lifecycle();
     *target.mutable_lifecycle_order() = source->lifecycle_order();
+    target.set_user_groups(source->user_groups());
+    if (source->has_default_quotas()) *target.mutable_default_quotas() = source->default_quotas();
   }
   InheritAccessRules(draft, source_id, std::move(rules), target);
   ReopenKeyChange(draft, target.id());

@@ -25,6 +25,7 @@
 #include "metadata/client/record_store.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
+#include "proto/home_directory_keys.h"
 
 namespace openefs::control {
 namespace {
@@ -122,6 +123,7 @@ absl::StatusOr<bool> Delete(JobContext& context, metadata::RecordStore& records,
     if (!draft.Find<pb::EfsFileSystem>(key)) return false;
     draft.Remove(key);
     draft.Remove(efs_keys::KeyChange(file_system.id()));
+    draft.Remove(home_directory_keys::DefaultQuotaGaps(file_system.account(), file_system.id()));
     draft.Remove(efs_keys::CreationToken(file_system.account(), file_system.creation_token()));
     const std::string own_group = OwnSecurityGroupId(file_system.id());
     if (const auto group = FindSecurityGroup(draft, file_system.account(), own_group))

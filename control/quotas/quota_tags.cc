@@ -23,12 +23,12 @@ std::string QuotaSourceOf(const std::string& file_system, const std::string& res
   return file_system + "/" + resource;
 }
 
+}  // namespace
+
 pb::QuotaAmount LowerLimit(const pb::QuotaAmount& a, const pb::QuotaAmount& b) {
   const auto lower = [](int64_t x, int64_t y) { return x == 0 || y == 0 ? x + y : std::min(x, y); };
   return MakeAmount(lower(a.bytes(), b.bytes()), lower(a.files(), b.files()));
 }
-
-}  // namespace
 
 pb::QuotaAmount LimitOfTags(const google::protobuf::RepeatedPtrField<pb::EfsTag>& tags) {
   pb::QuotaAmount limit;

@@ -18,6 +18,9 @@ inline bool IsQuotaTag(const std::string& key) {
   return key == kQuotaBytesTag || key == kQuotaFilesTag;
 }
 
+// In each dimension; 0 is no limit.
+pb::QuotaAmount LowerLimit(const pb::QuotaAmount& a, const pb::QuotaAmount& b);
+
 // A value that does not parse sets no limit; the API accepts none.
 pb::QuotaAmount LimitOfTags(const google::protobuf::RepeatedPtrField<pb::EfsTag>& tags);
 

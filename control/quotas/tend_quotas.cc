@@ -1,13 +1,15 @@
-// Tending quotas: follows their tags, counts existing files, completes deletions and exports usage.
-// Limits are enforced without this job.
+// Tending quotas: follows their tags and defaults, counts existing files, completes deletions and
+// exports usage. Limits are enforced without this job.
 #include <algorithm>
 #include <map>
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "common/assign_or_return.h"
 #include "common/mutex.h"
 #include "common/return_if_error.h"
 #include "common/shards.h"
+#include "control/quotas/default_quotas.h"
 #include "control/quotas/jobs.h"
 #include "control/quotas/quota_gauges.h"
 #include "control/quotas/quota_paths.h"
@@ -30,18 +32,6 @@ constexpr int64_t kNoQuotaSurveyMs = 300'000;
 constexpr int64_t kPauseMsPerQuotaTag = 5;
 constexpr int64_t kQuotaAccountsPerMs = 5;
 
-absl::StatusOr<metadata::QuotaPage> ListAllQuotas(metadata::QuotaAdmin& admin) {
-  absl::StatusOr<metadata::QuotaPage> all = admin.List(std::nullopt, kMaxQuotasRead);
-  if (!all.ok()) return all;
-  for (size_t last = all->quotas.size(); last == kMaxQuotasRead;) {
-    const auto page = admin.List(all->quotas.back().id, kMaxQuotasRead);
-    if (!page.ok()) return page.status();
-    all->quotas.insert(all->quotas.end(), page->quotas.begin(), page->quotas.end());
-    last = page->quotas.size();
-  }
-  return all;
-}
-
 // Quotas take turns, so that a large tree does not hold up a small one. False: there was no work.
 absl::StatusOr<bool> AdvanceQuotas(const Clock& clock, metadata::QuotaAdmin& admin,
                                    const metadata::QuotaPage& all) {
@@ -63,6 +53,16 @@ absl::StatusOr<bool> AdvanceQuotas(const Clock& clock, metadata::QuotaAdmin& adm
   return has_worked;
 }
 
+// What the job keeps between the steps for one version of a file system's record.
+struct TendedFileSystem {
+  explicit TendedFileSystem(const pb::EfsFileSystem& record) : fs(record), defaults(record) {}
+
+  pb::EfsFileSystem fs;
+  DefaultQuotaKeeper defaults;
+  Backoff pause{kQuotaRoundMs, kNoQuotaSurveyMs};
+  int64_t next_visit_ms = INT64_MIN;
+};
+
 class TendQuotasJob final : public QueuedJob {
  public:
   TendQuotasJob()
@@ -77,9 +77,9 @@ class TendQuotasJob final : public QueuedJob {
   absl::Status FollowAccessPoints(JobContext& context) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   TaggedQuotas TagsOf(const pb::EfsFileSystem& file_system) const;
   // Returns the longest pause before the next visit.
-  absl::StatusOr<int64_t> Visit(JobContext& context, const pb::EfsFileSystem& fs);
-  absl::StatusOr<Requeue> VisitAndSchedule(JobContext& context, const pb::EfsFileSystem& fs,
-                                           Backoff& pause);
+  absl::StatusOr<int64_t> Visit(JobContext& context, TendedFileSystem& tended);
+  absl::StatusOr<Requeue> VisitAndSchedule(JobContext& context, TendedFileSystem& tended);
+  absl::StatusOr<Requeue> Tend(JobContext& context, TendedFileSystem& tended);
 
   QuotaGauges described_{""};  // /metrics names the gauges also while there is no quota
 
@@ -144,9 +144,10 @@ TaggedQuotas TendQuotasJob::TagsOf(const pb::EfsFileSystem& file_system) const {
   return tagged;
 }
 
-absl::StatusOr<int64_t> TendQuotasJob::Visit(JobContext& context, const pb::EfsFileSystem& fs) {
+absl::StatusOr<int64_t> TendQuotasJob::Visit(JobContext& context, TendedFileSystem& tended) {
+  const pb::EfsFileSystem& fs = tended.fs;
   metadata::QuotaAdmin admin(&context.metadata, fs.fs_id(), context.signal);
-  const absl::StatusOr<metadata::QuotaPage> all = ListAllQuotas(admin);
+  const absl::StatusOr<metadata::QuotaPage> all = admin.ListAll();
   if (!all.ok()) return all.status();
   if (all->quotas.empty()) {
     MutexLock lock(mu_);
@@ -165,27 +166,45 @@ absl::StatusOr<int64_t> TendQuotasJob::Visit(JobContext& context, const pb::EfsF
   if (!all->is_pinned && !fs.replication_destination())
     has_changed = ReconcileQuotaTags(context.metadata, context.signal, fs, tagged, all->quotas);
   if (!has_changed.ok()) return has_changed.status();
+  // After a change by tags, `all` is out of date.
+  if (!*has_changed && (!all->is_pinned || fs.replication_destination()))
+    has_changed = tended.defaults.Apply(context, all->quotas);
+  if (!has_changed.ok()) return has_changed.status();
   if (*has_worked || *has_changed) return 0;
-  const bool is_idle = all->quotas.empty() && tagged.empty() && !all->is_pinned;
+  const bool is_idle =
+      all->quotas.empty() && tagged.empty() && !all->is_pinned && !tended.defaults.IsActive();
   if (is_idle) return kNoQuotaSurveyMs;
   return ScaledWaitMs(kQuotaSurveyMs) + std::ssize(tagged) * kPauseMsPerQuotaTag +
          std::ssize(all->quotas) * ShardCount(fs.fs_id()) / kQuotaAccountsPerMs;
 }
 
 absl::StatusOr<Requeue> TendQuotasJob::VisitAndSchedule(JobContext& context,
-                                                        const pb::EfsFileSystem& fs,
-                                                        Backoff& pause) {
-  JobGuard guard(metadata::RecordStore(&context.metadata, context.signal), name(), fs.id());
-  const absl::StatusOr<int64_t> visit = guard.Run([&] { return Visit(context, fs); });
+                                                        TendedFileSystem& tended) {
+  JobGuard guard(metadata::RecordStore(&context.metadata, context.signal), name(), tended.fs.id());
+  const absl::StatusOr<int64_t> visit = guard.Run([&] { return Visit(context, tended); });
   // Other checks report silent groups, and file systems come and go.
   const absl::Status& status = visit.status();
   if (!absl::IsUnavailable(status) && !absl::IsNotFound(status) && !absl::IsUnimplemented(status))
     OPENEFS_RETURN_IF_ERROR(status);
   const int64_t longest_ms = visit.value_or(kQuotaSurveyMs);
-  if (longest_ms > 0) return Requeue::After(std::min(longest_ms, pause.NextMs()));
-  pause.Reset();
+  if (longest_ms > 0) return Requeue::After(std::min(longest_ms, tended.pause.NextMs()));
+  tended.pause.Reset();
   context.items.Add();
   return Requeue::Now();
+}
+
+// A visit reads all quotas. Between visits, the job only watches for new homes.
+absl::StatusOr<Requeue> TendQuotasJob::Tend(JobContext& context, TendedFileSystem& tended) {
+  if (!tended.defaults.IsActive()) return VisitAndSchedule(context, tended);
+  // A path that cannot be read is left to the next visit.
+  if (context.clock.MonotonicMs() >= tended.next_visit_ms ||
+      tended.defaults.HaveHomesChanged(context).value_or(false)) {
+    tended.next_visit_ms = INT64_MIN;
+    OPENEFS_ASSIGN_OR_RETURN(const Requeue visit, VisitAndSchedule(context, tended));
+    tended.next_visit_ms = context.clock.MonotonicMs() + visit.delay_ms;
+  }
+  return Requeue::After(std::clamp<int64_t>(tended.next_visit_ms - context.clock.MonotonicMs(), 0,
+                                            tended.defaults.PauseMs()));
 }
 
 absl::Status TendQuotasJob::Discover(JobContext& context) {
@@ -196,8 +215,9 @@ absl::Status TendQuotasJob::Discover(JobContext& context) {
   for (const std::string& id : std::exchange(changed_, {})) {
     if (!file_systems_.contains(id)) continue;
     const pb::EfsFileSystem& fs = file_systems_.at(id);
-    auto step = [this, fs, pause = Backoff(kQuotaRoundMs, kNoQuotaSurveyMs)](
-                    JobContext& own) mutable { return VisitAndSchedule(own, fs, pause); };
+    auto step = [this, tended = TendedFileSystem(fs)](JobContext& own) mutable {
+      return Tend(own, tended);
+    };
     Add(id, step, absl::StrCat(context.metadata.GroupOf(fs.fs_id())));
   }
   std::erase_if(gauges_, [this](const auto& each) { return !Contains(each.first); });

@@ -53,6 +53,7 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   AdviseOnMirror();
   CheckBackups();
   CheckBackupDisk();
+  CheckHomeDirectories();
   CheckOpenFileSystems();
   return std::move(findings_);
 }

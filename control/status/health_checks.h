@@ -55,6 +55,9 @@ class HealthChecks {
   // bucket_status.cc
   void CheckBucket();
 
+  // home_directory_status.cc
+  void CheckHomeDirectories();
+
   // backup_checks.cc
   void CheckBackups();
   void CheckBackupDisk();

@@ -20,6 +20,7 @@
 #include "control/nodes/port_probe.h"
 #include "control/repair/repair_backlog.h"
 #include "control/scheduler/stopped_jobs.h"
+#include "control/status/home_directory_status.h"
 #include "control/status/rebalancing.h"
 #include "proto/datastore.pb.h"
 #include "proto/efs.pb.h"
@@ -67,6 +68,7 @@ struct Observation {
   BackupHealth backups;
   std::optional<BucketReport> bucket;
   std::vector<StoppedJob> stopped_jobs;
+  HomeDirectoryStatus homes;
   uint64_t held_blobs = 0;     // whose deletion waits for approval
   std::string missing_hosts;   // for which a new cluster waits
   std::string halted_restart;  // why a rolling restart has stopped

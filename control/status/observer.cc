@@ -125,6 +125,7 @@ absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen
                              ReadBucketReport(records, map.bucket(), seen.state.time_ms()));
   }
   OPENEFS_ASSIGN_OR_RETURN(seen.stopped_jobs, ListStoppedJobs(records));
+  OPENEFS_ASSIGN_OR_RETURN(seen.homes, ReadHomeDirectoryStatus(records, seen.state.time_ms()));
   const auto halted = FindHaltedRestart(records, "");
   if (!halted.ok()) return halted.status();
   seen.halted_restart = *halted;

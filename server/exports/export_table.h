@@ -26,6 +26,7 @@
 #include "server/exports/client_identity.h"
 #include "server/exports/mount_target_index.h"
 #include "server/exports/policy_cache.h"
+#include "server/exports/user_group_tables.h"
 #include "server/exports/vault_keys.h"
 #include "server/nfs4/export_source.h"
 
@@ -119,6 +120,7 @@ class ExportTable final : public ExportSource {
   // Monotonic; 0: before records were first asked for. Unset: the cluster was not heard of yet.
   std::optional<int64_t> oldest_since_ms_ ABSL_GUARDED_BY(mu_);
   metadata::FileSystemIndex file_systems_;
+  mutable UserGroupTables user_groups_;
   mutable PolicyCache file_system_policies_{policy::Kind::kFileSystem};
   mutable PolicyCache identity_policies_{policy::Kind::kIdentity};
   mutable VaultKeys own_keys_;

@@ -5,6 +5,7 @@
 
 #include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
+#include "server/nfs4/user_groups.h"
 #include "server/rpc/message.h"
 
 namespace openefs::nfs4 {
@@ -87,7 +88,11 @@ Export::Export(const pb::ClusterSecrets& secrets, const ExportIdentity& what)
 uint64_t Export::HostNumber() const { return absl::HashOf(client); }
 
 pb::Credentials Export::CredentialsFor(pb::Credentials claimed) const {
-  if (identity.has_value()) claimed = *identity;
+  if (identity.has_value()) {
+    claimed = *identity;
+  } else if (groups != nullptr) {
+    groups->AddTo(claimed);
+  }
   if (!may_be_root) SquashRoot(&claimed);
   if (!root_path.empty()) claimed.set_root_path(root_path);
   return claimed;

@@ -22,6 +22,8 @@
 
 namespace openefs::nfs4 {
 
+class UserGroups;  // server/nfs4/user_groups.h
+
 // Tells exports apart wherever a server, a client or a session is named. The first bit is always
 // set: owners of clients from before there were exports begin with text.
 using ExportScope = std::array<char, 16>;
@@ -45,14 +47,15 @@ struct Export {
   std::string mount_target;  // its id; empty: by an address that the front-end is configured with
   pb::FileRef root;          // nothing above it is reached by name
   std::string root_path;     // of its access point; empty: none
-  std::optional<pb::Credentials> identity;  // of every operation on files, whoever asks for it
-  bool may_mount = true;                    // otherwise no file is reached at all
-  bool may_write = true;                    // names, attributes and data
-  bool may_be_root = true;                  // otherwise user 0 and group 0 are nobody
-  std::string reason;                       // of what it allows: one line for the log
-  DataKey data_key = nullptr;               // of its blobs
-  std::string zone;                         // of its blobs; empty: all
-  bool has_lifecycle = false;               // a policy moves its files to colder classes
+  std::optional<pb::Credentials> identity;   // of every operation on files, whoever asks for it
+  std::shared_ptr<const UserGroups> groups;  // null: users have only those that they claim
+  bool may_mount = true;                     // otherwise no file is reached at all
+  bool may_write = true;                     // names, attributes and data
+  bool may_be_root = true;                   // otherwise user 0 and group 0 are nobody
+  std::string reason;                        // of what it allows: one line for the log
+  DataKey data_key = nullptr;                // of its blobs
+  std::string zone;                          // of its blobs; empty: all
+  bool has_lifecycle = false;                // a policy moves its files to colder classes
   traffic::FlowSettings flow;
   std::optional<pb::FileAuditRequest> audit;  // unset: changes are not audited
   // NFS4ERR_DELAY: its data waits for its key; NFS4ERR_IO: that is gone. No file is reached then.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <limits>
 
+#include "common/user_groups.h"
 #include "control/api/protocol/shape.h"
 
 namespace openefs::control::efs {
@@ -99,6 +100,12 @@ inline constexpr Shape kShapes[] = {
     Whole("MaxBytes", 0, int64_t{1} << 60),
     Whole("MaxFiles", 0, int64_t{1} << 60),
     Text("QuotaId", 1, 64),
+    Flag("ByOwner"),
+    Flag("Fullest"),
+    List("Gids", "Gid", 0, kMaxUserGroups),
+    Structure("User", "Uid! Gids!"),
+    List("Users", "User", 0, kMaxUsersPerUpdate),
+    Flag("EndsUpload"),
     Text("Member", 1, 49),
     List("Members", "Member", 0, 1'000),
     Text("OwnerId", 12, 12, "[0-9]+", "the 12 digits of an account"),

@@ -22,7 +22,12 @@ constexpr char kOneQuota[] = "FileSystemId! Directory AccessPointId Uid Gid Quot
 constexpr char kQuotaLimits[] =
     "FileSystemId! Directory AccessPointId Uid Gid QuotaId MaxBytes MaxFiles";
 constexpr char kQuotaPage[] =
-    "FileSystemId! Directory AccessPointId Uid Gid QuotaId MaxResults NextToken";
+    "FileSystemId! Directory AccessPointId Uid Gid QuotaId MaxResults NextToken Fullest";
+constexpr char kOneDefaultQuota[] = "FileSystemId! Directory!";
+constexpr char kDefaultQuotaLimits[] = "FileSystemId! Directory! MaxBytes MaxFiles ByOwner";
+constexpr char kUserGroupsSwitch[] = "FileSystemId! Enabled!";
+constexpr char kUserGroupsPage[] = "Uid MaxResults NextToken";
+constexpr char kUserGroupsUpdate[] = "Users! EndsUpload";
 constexpr char kLockPage[] = "FileSystemId! FilePath ClientId MaxResults NextToken";
 constexpr char kNfsClientPage[] = "FileSystemId! MaxResults NextToken";
 constexpr char kOneNfsClient[] = "FileSystemId! ClientId!";
@@ -30,6 +35,9 @@ constexpr char kOneSecurityGroup[] = "SecurityGroup!";
 constexpr char kGroupMembers[] = "SecurityGroup! Members!";
 
 constexpr char kQuotasUri[] = "/openefs/2026-12-01/file-systems/{FileSystemId}/quotas";
+constexpr char kDefaultQuotasUri[] =
+    "/openefs/2026-12-01/file-systems/{FileSystemId}/default-quotas";
+constexpr char kUserGroupsUri[] = "/openefs/2026-12-01/user-groups";
 constexpr char kGroupMembersUri[] = "/openefs/2026-12-01/security-groups/{SecurityGroup}/members";
 
 template <efs::Meaning kMeaning, const char* kMembers = kNothing>
@@ -139,6 +147,15 @@ const std::vector<ApiAction>& OpenefsActions() {
       Action<api::ListFileEvents, kFileEventPage>(
           "ListFileEvents", "GET", "/openefs/2026-12-01/file-systems/{FileSystemId}/file-events"),
       Action<api::PutQuota, kQuotaLimits>("PutQuota", "PUT", kQuotasUri),
+      Action<api::PutDefaultQuota, kDefaultQuotaLimits>("PutDefaultQuota", "PUT",
+                                                        kDefaultQuotasUri),
+      Action<api::DeleteDefaultQuota, kOneDefaultQuota>("DeleteDefaultQuota", "DELETE",
+                                                        kDefaultQuotasUri),
+      Action<api::PutFileSystemUserGroups, kUserGroupsSwitch>(
+          "PutFileSystemUserGroups", "PUT",
+          "/openefs/2026-12-01/file-systems/{FileSystemId}/user-groups"),
+      Action<api::DescribeUserGroups, kUserGroupsPage>("DescribeUserGroups", "GET", kUserGroupsUri),
+      Action<api::UpdateUserGroups, kUserGroupsUpdate>("UpdateUserGroups", "POST", kUserGroupsUri),
       Action<api::GetCaller>("GetCaller", "GET", "/openefs/2026-12-01/caller"),
       Action<api::PutSecurityGroupMembers, kGroupMembers>("PutSecurityGroupMembers", "PUT",
                                                           kGroupMembersUri),

@@ -9,6 +9,7 @@
 namespace openefs::control::api {
 
 ApiResult CopyFileSystem(const efs::Call& call);
+ApiResult DeleteDefaultQuota(const efs::Call& call);
 ApiResult DeleteQuota(const efs::Call& call);
 ApiResult DeleteUnusedFileSystem(const efs::Call& call);
 ApiResult DescribeAccess(const efs::Call& call);
@@ -21,15 +22,19 @@ ApiResult DescribeMeter(const efs::Call& call);
 ApiResult DescribeNfsClients(const efs::Call& call);
 ApiResult DescribeQuotas(const efs::Call& call);
 ApiResult DescribeSecurityGroupMembers(const efs::Call& call);
+ApiResult DescribeUserGroups(const efs::Call& call);
 ApiResult EvictClient(const efs::Call& call);
 ApiResult GetCaller(const efs::Call& call);
 ApiResult ListFileEvents(const efs::Call& call);
+ApiResult PutDefaultQuota(const efs::Call& call);
 ApiResult PutDeletionProtection(const efs::Call& call);
 ApiResult PutFileAudit(const efs::Call& call);
+ApiResult PutFileSystemUserGroups(const efs::Call& call);
 ApiResult PutQuota(const efs::Call& call);
 ApiResult PutSecurityGroupMembers(const efs::Call& call);
 ApiResult UpdateAccessPointLimits(const efs::Call& call);
 ApiResult UpdateFileSystemLimits(const efs::Call& call);
+ApiResult UpdateUserGroups(const efs::Call& call);
 
 ApiResult CreateSnapshot(const efs::Call& call);
 ApiResult DeleteSnapshot(const efs::Call& call);

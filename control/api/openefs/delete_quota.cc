@@ -1,5 +1,7 @@
+#include "control/api/efs/errors.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/quotas.h"
+#include "control/quotas/default_quota_rules.h"
 #include "control/quotas/quota_tags.h"
 
 namespace openefs::control::api {
@@ -13,10 +15,20 @@ ApiResult DeleteQuota(const efs::Call& call) {
   const auto& quota = std::get<metadata::QuotaSummary>(named);
   if (!quota.Exists() && !call.records.again()) return QuotaNotFound(quota.id);
   if (auto error = RefuseTaggedQuota(file_system, quota)) return *error;
+  const DefaultQuotaRule* giver = RuleOfQuota(file_system, quota.record);
+  if (giver != nullptr && !call.records.again()) {
+    return efs::BadRequest("The default quota of '" + giver->path() +
+                           "' defines this quota. Set other limits, or none, as an exception.");
+  }
+  const auto rule = FindRuleForDirectory(call.services.metadata, file_system, quota);
+  if (!rule.ok()) return QuotaError(rule.status());
 
+  // An exception gives way to the default at once, so its files need no new count.
   metadata::QuotaAdmin admin(&call.services.metadata, file_system.fs_id());
-  if (const absl::Status deleted = admin.Delete(quota.id); !deleted.ok())
-    return QuotaError(deleted);
+  const absl::Status deleted = rule->has_value()
+                                   ? admin.Put(quota.id, LimitOfRule(**rule), SourceOfRule(**rule))
+                                   : admin.Delete(quota.id);
+  if (!deleted.ok()) return QuotaError(deleted);
   AdvanceQuotaBriefly(admin, quota.id);
   WakeQuotaJob(call, file_system);
   return efs::Reply(204);

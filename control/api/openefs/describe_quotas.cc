@@ -1,5 +1,9 @@
+#include <algorithm>
+#include <functional>
+
 #include "control/api/efs/errors.h"
 #include "control/api/openefs/actions.h"
+#include "control/api/openefs/home_directories.h"
 #include "control/api/openefs/quotas.h"
 #include "control/quotas/quota_text.h"
 
@@ -18,6 +22,16 @@ ApiResult DescribeNamedQuota(const efs::Call& call, const pb::EfsFileSystem& fil
   return efs::Reply(200, std::move(body));
 }
 
+// The larger of the shares of its two limits that a quota uses.
+double FullnessOf(const metadata::QuotaSummary& quota) {
+  const auto share = [](int64_t used, int64_t limit) {
+    return limit == 0 ? 0 : static_cast<double>(used) / static_cast<double>(limit);
+  };
+  const pb::QuotaAmount& limit = quota.record.limit();
+  return std::max(share(quota.used.bytes(), limit.bytes()),
+                  share(quota.used.files(), limit.files()));
+}
+
 }  // namespace
 
 ApiResult DescribeQuotas(const efs::Call& call) {
@@ -32,15 +46,25 @@ ApiResult DescribeQuotas(const efs::Call& call) {
   const auto limit = static_cast<uint32_t>(
       call.input.Has("MaxResults") ? std::min(call.input.Number("MaxResults"), kQuotasPerPage)
                                    : kQuotasPerPage);
-  auto page =
-      metadata::QuotaAdmin(&call.services.metadata, file_system.fs_id()).List(after, limit + 1);
+  const bool fullest = call.input.Flag("Fullest");
+  if (fullest && after.has_value()) return efs::BadRequest("Fullest has no further pages.");
+  metadata::QuotaAdmin admin(&call.services.metadata, file_system.fs_id());
+  auto page = fullest ? admin.ListAll() : admin.List(after, limit + 1);
   if (!page.ok()) return QuotaError(page.status());
   boost::json::object body;
-  if (page->quotas.size() > limit) {
+  if (fullest) {
+    body["NumberOfQuotas"] = page->quotas.size();
+    std::ranges::stable_sort(page->quotas, std::greater(), FullnessOf);
+    if (page->quotas.size() > limit) page->quotas.resize(limit);
+  } else if (page->quotas.size() > limit) {
     page->quotas.pop_back();
     body["NextToken"] = QuotaIdText(page->quotas.back().id);
   }
   body["Quotas"] = DescribeQuotaList(call, file_system, page->quotas);
+  boost::json::array defaults;
+  for (const auto& rule : file_system.default_quotas().rules())
+    defaults.push_back(DescribeDefaultQuota(rule));
+  if (!defaults.empty()) body["DefaultQuotas"] = std::move(defaults);
   return efs::Reply(200, std::move(body));
 }
 

@@ -1,7 +1,9 @@
-#include "control/api/efs/errors.h"
+#include <algorithm>
+
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/quotas.h"
+#include "control/quotas/default_quota_rules.h"
 #include "control/quotas/quota_paths.h"
 #include "control/quotas/quota_tags.h"
 
@@ -29,14 +31,19 @@ ApiResult PutQuota(const efs::Call& call) {
   if (call.input.Has("QuotaId") && !quota.Exists()) return QuotaNotFound(quota.id);
   if (auto error = RefuseTaggedQuota(file_system, quota)) return *error;
 
-  pb::QuotaAmount limit = quota.record.limit();
+  const auto rule = FindRuleForDirectory(call.services.metadata, file_system, quota);
+  if (!rule.ok()) return QuotaError(rule.status());
+  // An exception starts from the default, also before the job has applied that.
+  pb::QuotaAmount limit =
+      rule->has_value() && !quota.Exists() ? LimitOfRule(**rule) : quota.record.limit();
   if (call.input.Has("MaxBytes")) limit.set_bytes(call.input.Number("MaxBytes"));
   if (call.input.Has("MaxFiles")) limit.set_files(call.input.Number("MaxFiles"));
-  if (!AnyPositive(limit))
-    return efs::BadRequest("A quota needs a limit on bytes or files. Delete it to lift both.");
-  // The model compares in floating point, which lets a few larger numbers pass.
-  if (std::max(limit.bytes(), limit.files()) > kMaxQuotaLimit)
-    return efs::BadRequest("MaxBytes and MaxFiles must be at most 2^60.");
+  // A quota without limits exempts from a default.
+  const bool is_exception =
+      rule->has_value() ||
+      (quota.id.kind() == pb::QuotaId::USER &&
+       std::ranges::any_of(file_system.default_quotas().rules(), &DefaultQuotaRule::by_owner));
+  if (auto error = RefuseLimit(limit, /*may_be_none=*/is_exception)) return *error;
   metadata::QuotaAdmin admin(&call.services.metadata, file_system.fs_id());
   if (const absl::Status put = admin.Put(quota.id, limit); !put.ok()) return QuotaError(put);
   AdvanceQuotaBriefly(admin, quota.id);

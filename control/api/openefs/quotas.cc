@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
+#include "control/quotas/default_quota_rules.h"
 #include "control/quotas/quota_paths.h"
 #include "control/quotas/quota_tags.h"
 #include "control/quotas/quota_text.h"
@@ -40,11 +41,7 @@ std::variant<pb::QuotaId, ApiError> NamedQuotaId(const efs::Call& call,
   const auto id = FindQuotaOfPath(call.services.metadata, file_system.fs_id(), path);
   if (id.ok()) return *id;
   if (!absl::IsNotFound(id.status())) return ErrorOf(id.status());
-  return ApiError{
-      404,
-      "DirectoryNotFound",
-      absl::StrCat("File system '", file_system.id(), "' has no directory '", path, "'."),
-      {}};
+  return DirectoryNotFound(file_system, path);
 }
 
 const char* QuotaStateOf(const metadata::QuotaSummary& quota) {
@@ -84,6 +81,22 @@ ApiError QuotaNotFound(const pb::QuotaId& id) {
   return {404, "QuotaNotFound", absl::StrCat("There is no quota for ", owner, "."), {}};
 }
 
+ApiError DirectoryNotFound(const pb::EfsFileSystem& file_system, const std::string& path) {
+  return {404,
+          "DirectoryNotFound",
+          absl::StrCat("File system '", file_system.id(), "' has no directory '", path, "'."),
+          {}};
+}
+
+std::optional<ApiError> RefuseLimit(const pb::QuotaAmount& limit, bool may_be_none) {
+  if (!AnyPositive(limit) && !may_be_none)
+    return efs::BadRequest("A quota needs a limit on bytes or files. Delete it to lift both.");
+  // The model compares in floating point, which lets a few larger numbers pass.
+  if (std::max(limit.bytes(), limit.files()) > kMaxQuotaLimit)
+    return efs::BadRequest("MaxBytes and MaxFiles must be at most 2^60.");
+  return std::nullopt;
+}
+
 ApiError QuotaError(const absl::Status& status) {
   if (!absl::IsNotFound(status)) return ErrorOf(status);
   return {404, "DirectoryNotFound", "The directory or its file system has just been deleted.", {}};
@@ -121,6 +134,7 @@ boost::json::array DescribeQuotaList(const efs::Call& call, const pb::EfsFileSys
     if (const int64_t files = quota.record.limit().files()) item["MaxFiles"] = files;
     const std::string resource = TaggedResourceOf(file_system.id(), quota.record);
     if (!resource.empty()) item["TaggedResourceId"] = resource;
+    if (const auto* rule = RuleOfQuota(file_system, quota.record)) item["DefaultOf"] = rule->path();
     list.push_back(std::move(item));
   }
   return list;

@@ -21,13 +21,16 @@ std::variant<metadata::QuotaSummary, ApiError> FindNamedQuota(const efs::Call& c
                                                               const pb::EfsFileSystem& file_system);
 
 ApiError QuotaNotFound(const pb::QuotaId& id);
+ApiError DirectoryNotFound(const pb::EfsFileSystem& file_system, const std::string& path);
+// Nothing: a quota can have this limit.
+std::optional<ApiError> RefuseLimit(const pb::QuotaAmount& limit, bool may_be_none);
 // Of a status of QuotaAdmin.
 ApiError QuotaError(const absl::Status& status);
 // Nothing: no tag defines the quota.
 std::optional<ApiError> RefuseTaggedQuota(const pb::EfsFileSystem& file_system,
                                           const metadata::QuotaSummary& quota);
 
-// Has the job look at the file system's quotas soon.
+// Stores the file system, and has the job look at its quotas soon.
 void WakeQuotaJob(const efs::Call& call, pb::EfsFileSystem file_system);
 
 boost::json::array DescribeQuotaList(const efs::Call& call, const pb::EfsFileSystem& file_system,

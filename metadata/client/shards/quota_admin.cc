@@ -62,6 +62,10 @@ std::optional<pb::FileRef> RootInTransition(const QuotaSummary& quota) {
   return quota.directory->file();
 }
 
+bool IsInForce(const pb::QuotaRecord& record) {
+  return record.version() != 0 && record.state() != pb::QuotaRecord::DELETING;
+}
+
 pb::QuotaRecord DeletedQuota() {
   pb::QuotaRecord record;
   record.set_state(pb::QuotaRecord::DELETING);
@@ -167,12 +171,36 @@ absl::StatusOr<QuotaPage> QuotaAdmin::List(const std::optional<pb::QuotaId>& aft
   return Read(request);
 }
 
+absl::StatusOr<QuotaPage> QuotaAdmin::ListAll() {
+  absl::StatusOr<QuotaPage> all = List(std::nullopt, kMaxQuotasRead);
+  if (!all.ok()) return all;
+  for (size_t last = all->quotas.size(); last == kMaxQuotasRead;) {
+    const auto page = List(all->quotas.back().id, kMaxQuotasRead);
+    if (!page.ok()) return page.status();
+    all->quotas.insert(all->quotas.end(), page->quotas.begin(), page->quotas.end());
+    last = page->quotas.size();
+  }
+  return all;
+}
+
 // ---- changing
 
 absl::Status QuotaAdmin::Put(const pb::QuotaId& id, const pb::QuotaAmount& limit,
                              const std::string& source) {
+  return PutUnlessTaken(id, limit, source, /*kind=*/"");
+}
+
+absl::Status QuotaAdmin::Delete(const pb::QuotaId& id) {
+  return DeleteUnlessTaken(id, /*kind=*/"");
+}
+
+absl::Status QuotaAdmin::PutUnlessTaken(const pb::QuotaId& id, const pb::QuotaAmount& limit,
+                                        const std::string& source, const std::string& kind) {
   return Change(id, [&](pb::QuotaRecord* record) {
-    if (IsSameAmount(record->limit(), limit) && record->source() == source) return false;
+    if (IsInForce(*record)) {
+      if (!record->source().starts_with(kind)) return false;
+      if (IsSameAmount(record->limit(), limit) && record->source() == source) return false;
+    }
     if (record->state() == pb::QuotaRecord::DELETING) record->set_state(pb::QuotaRecord::COUNTING);
     *record->mutable_limit() = limit;
     record->set_source(source);
@@ -180,9 +208,9 @@ absl::Status QuotaAdmin::Put(const pb::QuotaId& id, const pb::QuotaAmount& limit
   });
 }
 
-absl::Status QuotaAdmin::Delete(const pb::QuotaId& id) {
-  return Change(id, [](pb::QuotaRecord* record) {
-    if (record->version() == 0 || record->state() == pb::QuotaRecord::DELETING) return false;
+absl::Status QuotaAdmin::DeleteUnlessTaken(const pb::QuotaId& id, const std::string& kind) {
+  return Change(id, [&](pb::QuotaRecord* record) {
+    if (!IsInForce(*record) || !record->source().starts_with(kind)) return false;
     *record = DeletedQuota();
     return true;
   });

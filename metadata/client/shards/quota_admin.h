@@ -56,11 +56,17 @@ class QuotaAdmin {
   absl::StatusOr<QuotaSummary> Find(const pb::QuotaId& id);
   // `limit` is at most kMaxQuotasRead. A shorter page is the last one.
   absl::StatusOr<QuotaPage> List(const std::optional<pb::QuotaId>& after, uint32_t limit);
+  absl::StatusOr<QuotaPage> ListAll();
 
   // These only begin a change, which Advance completes.
   absl::Status Put(const pb::QuotaId& id, const pb::QuotaAmount& limit,
                    const std::string& source = "");
   absl::Status Delete(const pb::QuotaId& id);
+  // The same, unless the quota exists and its source does not begin with `kind`. So a limit that a
+  // user sets at the same moment stays.
+  absl::Status PutUnlessTaken(const pb::QuotaId& id, const pb::QuotaAmount& limit,
+                              const std::string& source, const std::string& kind);
+  absl::Status DeleteUnlessTaken(const pb::QuotaId& id, const std::string& kind);
 
   // Takes one bounded step. False: nothing was left to do.
   absl::StatusOr<bool> Advance(const pb::QuotaId& id);

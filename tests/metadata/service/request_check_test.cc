@@ -4,6 +4,7 @@
 
 #include "common/front_ends.h"
 #include "common/limits.h"
+#include "common/user_groups.h"
 
 namespace openefs::metadata {
 namespace {
@@ -32,7 +33,9 @@ TEST_CASE("sizes out of bounds are refused") {
   far.set_first_operation_index(kMaxOperations + 1);
   CHECK(Refused(far));
   pb::SegmentRequest groups = Sound();
-  for (uint32_t i = 0; i <= kMaxGroups; ++i) groups.mutable_credentials()->add_gids(i);
+  for (uint32_t i = 0; i < kMaxCredentialGroups; ++i) groups.mutable_credentials()->add_gids(i);
+  CHECK_FALSE(Refused(groups));
+  groups.mutable_credentials()->add_gids(kMaxCredentialGroups);
   CHECK(Refused(groups));
 }
 

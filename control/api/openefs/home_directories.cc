@@ -1,0 +1,40 @@
+#include "control/api/openefs/home_directories.h"
+
+#include "absl/strings/str_cat.h"
+#include "control/api/efs/errors.h"
+#include "control/api/openefs/quotas.h"
+#include "control/records/system_client.h"
+#include "control/resources/metadata_error.h"
+#include "metadata/contract/features.h"
+
+namespace openefs::control::api {
+
+std::optional<ApiError> RefuseHomesBeforeUpgrade(const efs::Call& call, const char* subject) {
+  const auto upgraded = HasFeatureVersion(call.services.metadata, metadata::kRulesHomeDirectories);
+  if (!upgraded.ok()) return ErrorOf(upgraded.status());
+  if (*upgraded) return std::nullopt;
+  return efs::BadRequest(
+      absl::StrCat("The cluster has no ", subject, " before `openefs cluster upgrade`."));
+}
+
+std::variant<pb::EfsFileSystem, ApiError> FindFileSystemForHomes(const efs::Call& call,
+                                                                 const char* subject) {
+  auto found = FindQuotaFileSystem(call);
+  const auto* file_system = std::get_if<pb::EfsFileSystem>(&found);
+  if (file_system == nullptr) return found;
+  if (auto error = RefuseHomesBeforeUpgrade(call, subject)) return *error;
+  // The end of a restore or a copy brings the settings of its source.
+  if (file_system->restoring()) return efs::NotAvailable(*file_system);
+  if (file_system->replication_destination())
+    return efs::BadRequest(absl::StrCat("A replica follows its source in ", subject, "."));
+  return found;
+}
+
+boost::json::object DescribeDefaultQuota(const pb::DefaultQuotas::Rule& rule) {
+  boost::json::object item = {{"Directory", rule.path()}, {"ByOwner", rule.by_owner()}};
+  if (rule.max_bytes() != 0) item["MaxBytes"] = rule.max_bytes();
+  if (rule.max_files() != 0) item["MaxFiles"] = rule.max_files();
+  return item;
+}
+
+}  // namespace openefs::control::api

@@ -1,0 +1,22 @@
+// What the actions on default quotas and user groups share.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <optional>
+#include <variant>
+
+#include "control/api/efs/call.h"
+#include "proto/efs.pb.h"
+
+namespace openefs::control::api {
+
+// Nothing: every node knows default quotas and user groups. `subject` is plural.
+std::optional<ApiError> RefuseHomesBeforeUpgrade(const efs::Call& call, const char* subject);
+
+// The request's file system, if its default quotas and its use of user groups may be changed.
+std::variant<pb::EfsFileSystem, ApiError> FindFileSystemForHomes(const efs::Call& call,
+                                                                 const char* subject);
+
+boost::json::object DescribeDefaultQuota(const pb::DefaultQuotas::Rule& rule);
+
+}  // namespace openefs::control::api
