@@ -96,7 +96,8 @@ inline std::string Replications(const std::string& account) {
 inline std::string Replication(const std::string& account, const std::string& file_system) {
   return Replications(account) + file_system;
 }
-// The id of the local destination of a source in another cluster.
+// The id of the account's own side of a replication, by that of a source in another cluster, or
+// that of either side in another account.
 inline std::string ReplicaOf(const std::string& account, const std::string& source) {
   return "replica-of/" + account + "/" + source;
 }

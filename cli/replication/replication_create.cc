@@ -10,6 +10,7 @@
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "cli/replication/sync_progress.h"
+#include "common/policy/arn.h"
 #include "common/return_if_error.h"
 #include "control/replication/configuration.h"
 
@@ -20,6 +21,7 @@ struct ReplicationCreateOptions : EfsOptions {
   std::string source;
   std::string region;
   std::string to;
+  std::string role;
   std::string zone;
   std::string kms_key;
   bool no_wait = false;
@@ -31,9 +33,15 @@ absl::StatusOr<boost::json::object> DestinationMembers(EfsCalls& calls,
   if (!options.region.empty()) members["Region"] = options.region;
   if (!options.zone.empty()) members["AvailabilityZoneName"] = options.zone;
   if (!options.kms_key.empty()) members["KmsKeyId"] = options.kms_key;
+  if (!options.role.empty()) {
+    members["RoleArn"] = options.role.starts_with("arn:")
+                             ? options.role
+                             : policy::PrincipalArn(calls.account(), "", options.role);
+  }
   if (options.to.empty()) return members;
   absl::StatusOr<std::string> id = options.to;
-  if (options.region.empty()) id = calls.FindFileSystem(options.to);
+  if (options.region.empty() && !options.to.starts_with("arn:"))
+    id = calls.FindFileSystem(options.to);
   if (!id.ok()) return id.status();
   members["FileSystemId"] = *id;
   return members;
@@ -75,10 +83,13 @@ void AddReplicationCreateCommand(CLI::App& replication, int* exit_code) {
   create->add_option("file-system", options->source, "Id or name of the source")->required();
   create->add_option("--region", options->region, "Peer of the destination; default: this cluster")
       ->check(NotEmpty);
-  CLI::Option* to =
-      create
-          ->add_option("--to", options->to, "Id of a file system to overwrite; default: a new one")
-          ->check(NotEmpty);
+  CLI::Option* to = create
+                        ->add_option("--to", options->to,
+                                     "Id or ARN of a file system to overwrite; default: a new one")
+                        ->check(NotEmpty);
+  create->add_option("--role", options->role, "Name or ARN of the role that another account admits")
+      ->check(NotEmpty)
+      ->needs(to);
   create->add_option("--zone", options->zone, "Make the new file system One Zone")
       ->check(NotEmpty)
       ->excludes(to);

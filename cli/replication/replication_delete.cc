@@ -48,7 +48,8 @@ absl::Status RunReplicationDelete(EfsCalls& calls, const ReplicationDeleteOption
 
   const std::string destination_id = TextOf(destination, "FileSystemId");
   std::string outcome = options.local_only ? "was not told" : "becomes writable";
-  if (TextOf(destination, "Region") == calls.network().region) {
+  if (TextOf(destination, "Region") == calls.network().region &&
+      TextOf(destination, "OwnerId") == calls.account()) {
     OPENEFS_RETURN_IF_ERROR(AwaitWritable(calls, destination_id));
     const std::string lag = TextOf(destination, "TimeSinceLastSync");
     outcome =
@@ -78,7 +79,7 @@ void AddReplicationDeleteCommand(CLI::App& replication, int* exit_code) {
       "delete", "Fail over: end a replication and make its destination writable");
   remove->add_option("file-system", options->file_system, "Id or name of either side")->required();
   remove->add_flag("--local-only", options->local_only,
-                   "End only this cluster's side, without calling the peer");
+                   "End only this side, without asking the peer or the other account");
   AddEfsOptions(*remove, options.get());
   AddAccountOption(*remove, options.get());
   remove->callback([options, exit_code] {

@@ -48,11 +48,15 @@ function FailoverDialog({ api, replication, reload, close }) {
   const { SourceFileSystemId: source, Destinations: destinations } = replication;
   const submit = () => api.deleteReplication(source, localOnly).then(reload);
   const hasPeer = destinations[0].Region !== replication.SourceFileSystemRegion;
-  const label = 'The other cluster is unreachable: end it here only';
+  const hasTwoOwners = hasPeer || destinations[0].OwnerId !== replication.SourceFileSystemOwnerId;
+  const label = hasPeer
+    ? 'The other cluster is unreachable: end it here only'
+    : 'End it only in this account';
   return html`
     <${FormDialog} title="End the replication?" action="End" dangerous ...${{ submit, close }}>
       <p>The destination becomes writable, without what was written after its last sync.</p>
-      ${hasPeer && html`<${Checkbox} label=${label} checked=${localOnly} change=${setLocalOnly} />`}
+      ${hasTwoOwners &&
+      html`<${Checkbox} label=${label} checked=${localOnly} change=${setLocalOnly} />`}
     <//>
   `;
 }

@@ -14,10 +14,12 @@
 #include "control/records/test_scale.h"
 #include "control/records/typed_records.h"
 #include "control/replication/configuration.h"
+#include "control/replication/consent.h"
 #include "control/replication/lag.h"
 #include "control/replication/lineage.h"
 #include "control/replication/peer_messages.h"
 #include "control/replication/replica_access.h"
+#include "control/replication/replica_homes.h"
 #include "control/snapshots/retention.h"
 #include "control/transfer/lost_files.h"
 #include "control/transfer/restore.h"
@@ -59,7 +61,8 @@ class DestinationStep {
 
   absl::Status Run() {
     if (replication_.deleting()) return FailOver();
-    absl::Status outcome = BeginSyncUnlessRunning();
+    absl::Status outcome = CheckConsent();
+    if (outcome.ok()) outcome = BeginSyncUnlessRunning();
     if (outcome.ok()) outcome = ContinueSync();
     OPENEFS_RETURN_IF_ERROR(Update([&](Draft& draft) { StoreOutcome(draft, outcome); }));
     if (!is_overtaken_) Report();
@@ -77,6 +80,13 @@ class DestinationStep {
   absl::StatusOr<std::string> Call(pb::PeerRequest request) const {
     request.set_replication(replication_.id());
     return call_source_(request);
+  }
+
+  absl::Status CheckConsent() {
+    Draft draft(records_, /*again=*/false);
+    absl::Status consent = CheckMaySync(draft, replication_);
+    is_refused_ = absl::IsFailedPrecondition(consent);
+    return consent;
   }
 
   void Report() const {
@@ -204,6 +214,7 @@ class DestinationStep {
     if (!base.ok()) return base.status();
     const auto transfer = NewTransferNumber();
     if (!transfer.ok()) return transfer.status();
+    OPENEFS_RETURN_IF_ERROR(InheritOfferedHomeSettings(records_, replication_, *offer));
     return Update([&](Draft& draft) {
       InheritOfferedAccess(draft, replication_, *offer);
       mutable_state().set_sequence(state().sequence() + 1);
@@ -369,7 +380,8 @@ class DestinationStep {
       mutable_state().clear_sync();
     }
     status.set_syncing(state().has_sync());
-    status.set_paused(state().has_pause() && !state().pause().resumed());
+    status.set_refused(is_refused_);
+    status.set_paused(is_refused_ || (state().has_pause() && !state().pause().resumed()));
   }
 
   // A partial sync leaves the time of the last complete one.
@@ -445,6 +457,7 @@ class DestinationStep {
   // What this step has achieved or found.
   bool is_read_only_ = false;
   bool is_base_suspect_ = false;
+  bool is_refused_ = false;               // by the destination's policy
   bool is_overtaken_ = false;             // by another copy of this destination
   std::optional<std::string> paused_at_;  // ReplicaContent.identity
   pb::LostFiles lost_files_;

@@ -31,6 +31,14 @@ pb::EfsReplication::Pause* PauseOf(pb::EfsReplication& side) {
   return side.destination().has_pause() ? side.mutable_destination()->mutable_pause() : nullptr;
 }
 
+std::string WhyNotResumed(const pb::EfsReplication& replication) {
+  if (!replication.status().paused() || replication.deleting())
+    return "The replication is not paused.";
+  if (replication.status().refused()) return replication.status().error();
+  return absl::StrCat("Only the destination's ", replication.by_consent() ? "account" : "cluster",
+                      " can resume this replication.");
+}
+
 }  // namespace
 
 ReplicaContent ContentOfReplica(const pb::EfsReplication& replication,
@@ -116,16 +124,11 @@ bool IsFromStalePeer(const pb::EfsReplication& replication, const pb::PeerReques
 absl::Status ResumePausedReplication(Draft& draft, const pb::EfsReplication& replication,
                                      uint64_t now_ms) {
   std::vector<pb::EfsReplication> sides = {replication};
-  if (replication.peer().empty()) {
-    if (auto other = FindReplication(draft, replication.account(), replication.other_file_system()))
-      sides.push_back(*std::move(other));
+  if (IsWithinAccount(replication)) {
+    if (auto other = FindOtherSide(draft, replication)) sides.push_back(*std::move(other));
   }
-  if (replication.deleting() || std::ranges::none_of(sides, PauseOf)) {
-    return absl::FailedPreconditionError(
-        replication.status().paused() && !replication.deleting()
-            ? "Only the destination's cluster can resume this replication."
-            : "The replication is not paused.");
-  }
+  if (replication.deleting() || std::ranges::none_of(sides, PauseOf))
+    return absl::FailedPreconditionError(WhyNotResumed(replication));
   for (pb::EfsReplication& side : sides) {
     if (pb::EfsReplication::Pause* pause = PauseOf(side)) pause->set_resumed(true);
     side.mutable_status()->clear_paused();

@@ -94,6 +94,8 @@ absl::StatusOr<std::string> PeerClient::Call(const pb::EfsReplication& replicati
                                              pb::PeerRequest request) {
   request.set_replication(replication.id());
   if (request.end()) request.set_sequence(KnownSequence(replication));
+  if (replication.by_consent() && replication.has_source())
+    request.set_destination_account(replication.other_account());
   return Call(replication.has_source() ? kReplicationWriteUri : kReplicationReadUri,
               {{"FileSystemId", replication.other_file_system()}}, request);
 }

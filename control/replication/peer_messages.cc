@@ -4,6 +4,7 @@
 
 #include "common/shards.h"
 #include "control/replication/configuration.h"
+#include "control/replication/peer_client.h"
 #include "control/resources/access_rules.h"
 
 namespace openefs::control {
@@ -58,6 +59,8 @@ absl::StatusOr<pb::PeerRequest> ParsePeerRequest(const std::string& bytes) {
   pb::PeerRequest request;
   if (!ParseSmall(bytes, &request) || request.begin_sync().bases_size() > kMaxSyncBases)
     return MalformedByPeer("request");
+  if (!request.destination_account().empty() && !IsAccountNumber(request.destination_account()))
+    return MalformedByPeer("account");
   if (!request.has_prepare()) return request;
   const uint32_t shards = request.prepare().shards();
   if (!IsPlainFileSystemId(request.prepare().source()) || (shards != 0 && !IsShardCount(shards)))

@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "control/records/typed_records.h"
+#include "control/replication/configuration.h"
 #include "metadata/secrets/access_secret.h"
 #include "proto/efs_keys.h"
 
@@ -80,9 +81,11 @@ absl::Status RemovePeerCluster(metadata::RecordStore& records, const std::string
   OPENEFS_RETURN_IF_ERROR(CheckPeerName(account, region));
   OPENEFS_RETURN_IF_ERROR(
       ReadTyped<pb::EfsPeer>(records, efs_keys::Peer(account, region)).status());
-  const auto replications = ListTyped<pb::EfsReplication>(records, efs_keys::Replications(account));
+  const auto replications = ListTyped<pb::EfsReplication>(records, efs_keys::AllReplications());
   if (!replications.ok()) return replications.status();
-  const auto user = std::ranges::find(*replications, region, &pb::EfsReplication::peer);
+  const auto user = std::ranges::find_if(*replications, [&](const pb::EfsReplication& each) {
+    return each.peer() == region && PeerAccountOf(each) == account;
+  });
   if (user != replications->end()) {
     return absl::FailedPreconditionError(absl::StrCat("the replication of ", user->file_system(),
                                                       " uses peer ", region, ": delete it first"));

@@ -34,7 +34,7 @@ absl::StatusOr<CallSource> ConnectOverHttps(const RootKeyPtr& root_key,
                                             const pb::EfsReplication& replication) {
   metadata::RecordStore records(&services.metadata, services.signal);
   OPENEFS_ASSIGN_OR_RETURN(const std::shared_ptr<PeerClient> peer,
-                           PeerClient::Open(records, root_key.get(), replication.account(),
+                           PeerClient::Open(records, root_key.get(), PeerAccountOf(replication),
                                             replication.peer(), services.signal));
   return [peer, replication](const pb::PeerRequest& request) {
     return peer->Call(replication, request);
@@ -48,8 +48,8 @@ absl::Status StepOf(const ReplicationServices& services, const ConnectToPeer& co
     if (request.replication() != replication.id())
       return absl::CancelledError("the replication has changed");
     if (replication.peer().empty()) {
-      return ServeDestination(services, replication.account(), replication.other_file_system(),
-                              request);
+      return ServeDestination(services, replication.other_account(),
+                              replication.other_file_system(), request);
     }
     if (!peer.ok()) peer = connect(services, replication);
     if (!peer.ok()) return peer.status();

@@ -11,10 +11,12 @@
 #include "control/metering/meters.h"
 #include "control/records/typed_records.h"
 #include "control/replication/configuration.h"
+#include "control/replication/consent.h"
 #include "control/replication/lag.h"
 #include "control/replication/lineage.h"
 #include "control/replication/peer_messages.h"
 #include "control/replication/replica_access.h"
+#include "control/replication/replica_homes.h"
 #include "control/snapshots/retention.h"
 #include "control/transfer/read_changes.h"
 #include "metadata/contract/features.h"
@@ -61,6 +63,7 @@ class SyncSource {
         catalog_, replication_, current().to(), std::max(current().from(), current().ancestor())));
     pb::SyncOffer offer = current().offer();
     offer.set_age_ms(ElapsedSinceMs(offer.snapshot().created_ms(), *now_ms));
+    *offer.mutable_home_settings() = HomeSettingsOf(owner_);
     if (request.wants_access_rules()) {
       OPENEFS_ASSIGN_OR_RETURN(*offer.mutable_access_rules(),
                                AccessRulesToOffer(records_, replication_, owner_));
@@ -100,6 +103,7 @@ class SyncSource {
       status.set_enabled(report.enabled());
       status.set_syncing(report.syncing());
       status.set_paused(report.paused() || (current().has_pause() && !current().pause().resumed()));
+      status.set_refused(report.refused());
       *status.mutable_lost() = report.lost();
       *status.mutable_progress() = report.progress();
       status.set_error(ToValidUtf8(report.error(), kMaxPeerTextBytes));
@@ -269,6 +273,7 @@ absl::StatusOr<std::string> ServeDestination(const ReplicationServices& services
       !SameSignature(replication->id(), request.replication()))
     return UnknownReplication();
   if (IsFromStalePeer(*replication, request)) return SupersededSync();
+  if (!request.has_report()) OPENEFS_RETURN_IF_ERROR(CheckMaySync(draft, *replication));
   SyncSource source(services, *std::move(replication), *owner);
   if (request.has_begin_sync()) return source.Begin(request.begin_sync());
   if (request.has_read()) return source.Read(request.read());

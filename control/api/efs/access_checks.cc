@@ -10,6 +10,7 @@
 #include "control/api/efs/copy_members.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/model.h"
+#include "control/api/efs/other_account.h"
 #include "control/http/json_text.h"
 #include "control/quotas/quota_tags.h"
 #include "control/replication/configuration.h"
@@ -259,7 +260,13 @@ void CheckFinder::AddReplicationSides() {
   if (destination == nullptr) return;
   const std::string region = TextIn(*destination, "Region");
   if (!region.empty() && region != network_.region) return;
-  const std::string id = PlainId(TextIn(*destination, "FileSystemId"));
+  const std::string name = TextIn(*destination, "FileSystemId");
+  // Another account's policy judges the role instead, and must not show in the answer.
+  const FileSystemName parts = ParseFileSystemName(name);
+  const bool is_elsewhere = parts.account != account_ || parts.region != network_.region;
+  if (!parts.account.empty() && is_elsewhere && MayNameResource(name))
+    return AddImplied({action_, name});
+  const std::string id = PlainId(name);
   if (!id.empty()) return checks_.push_back(OnFileSystem(id));
   AccessCheck creation = OnFileSystem("");
   creation.action = "elasticfilesystem:CreateFileSystem";

@@ -7,8 +7,10 @@
 #include "common/policy/checks.h"
 #include "common/policy/policy.h"
 #include "control/api/auth/permission.h"
+#include "control/api/efs/resources.h"
 #include "metadata/secrets/access_key_record.h"
 #include "proto/efs_keys.h"
+#include "proto/replication.pb.h"
 
 namespace openefs::control::efs {
 namespace {
@@ -35,12 +37,23 @@ std::set<std::string> KnownPrincipals(Draft& records) {
   return known;
 }
 
+// The role of a replication between accounts needs no key, and a peer's accounts have none here.
+bool TakesPartInReplication(const Call& call, const std::string& name) {
+  const auto replication = call.records.Find<pb::EfsReplication>(
+      efs_keys::Replication(call.caller.account, IdOf(call, call.input.Text("FileSystemId"))));
+  if (!replication || !replication->by_consent()) return false;
+  const std::string& other = replication->other_account();
+  return name == replication->role_arn() ||
+         (!replication->peer().empty() && (name == other || policy::AccountOf(name) == other));
+}
+
 absl::Status CheckPrincipals(const Call& call, const Policy& policy) {
   const std::vector<std::string> named = policy::NamedPrincipals(policy);
   if (named.empty()) return absl::OkStatus();
   const std::set<std::string> known = KnownPrincipals(call.records);
   for (const std::string& name : named) {
-    if (!known.contains(name)) return policy::NoSuchPrincipal(name);
+    if (!known.contains(name) && !TakesPartInReplication(call, name))
+      return policy::NoSuchPrincipal(name);
   }
   return absl::OkStatus();
 }

@@ -6,6 +6,7 @@
 #include "control/api/efs/replication.h"
 #include "control/api/protocol/page_marker.h"
 #include "control/records/typed_records.h"
+#include "control/replication/configuration.h"
 #include "control/resources/metadata_error.h"
 #include "proto/efs_keys.h"
 
@@ -24,9 +25,9 @@ ApiResult DescribeReplicationConfigurations(const Call& call) {
     const Listing listing = ListRecords(call, efs_keys::Replications(call.caller.account), page);
     if (!listing.next.empty()) body["NextToken"] = listing.next;
     replications = ParseAll<pb::EfsReplication>(call, listing);
-    // A local replication has two records.
+    // A replication within the account has two records.
     std::erase_if(replications,
-                  [](const auto& each) { return each.peer().empty() && each.has_destination(); });
+                  [](const auto& each) { return IsWithinAccount(each) && each.has_destination(); });
   }
   boost::json::array& listed = body["Replications"].emplace_array();
   if (replications.empty()) return Reply(200, std::move(body));

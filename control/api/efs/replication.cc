@@ -8,6 +8,7 @@
 #include "common/text.h"
 #include "control/api/efs/actions.h"
 #include "control/api/efs/errors.h"
+#include "control/api/efs/other_account.h"
 #include "control/api/efs/resources.h"
 #include "control/backup/running_restores.h"
 #include "control/groups/group_choice.h"
@@ -147,6 +148,10 @@ ApiError InvalidReplication(std::string message) {
   return {400, "ValidationException", std::move(message), {}};
 }
 
+ApiError ReplicationDenied(std::string message) {
+  return {403, "AccessDeniedException", std::move(message), {}};
+}
+
 ApiError PeerError(const absl::Status& status, const std::string& advice) {
   std::string message = ToValidUtf8(absl::StrCat(status.message(), advice));
   if (absl::IsAlreadyExists(status)) return {409, "ConflictException", std::move(message), {}};
@@ -181,13 +186,17 @@ std::optional<ApiError> CheckReplicable(const Call& call, const pb::EfsFileSyste
 
 std::variant<pb::EfsReplication, ApiError> ReplicationNamed(const Call& call,
                                                             const std::string& id) {
-  auto replication = FindReplication(call.records, call.caller.account, IdOf(call, id));
-  if (replication) return *std::move(replication);
+  const FileSystemName name = ParseFileSystemName(id);
+  auto replication = FindReplication(call.records, call.caller.account, name.id);
+  const bool names_other_side = replication && replication->other_file_system() == name.id &&
+                                replication->other_account() == name.account;
+  if (replication && (IdOf(call, id) == name.id || names_other_side))
+    return *std::move(replication);
   return FindFileSystem(call, id) ? ReplicationNotFound(id) : FileSystemNotFound(id);
 }
 
 std::variant<pb::EfsReplication, ApiError> AddDestination(const Call& call, const Input& asked,
-                                                          const std::string& peer,
+                                                          pb::EfsReplication side,
                                                           const pb::PeerRequest::Prepare& source) {
   const bool exists = asked.Has("FileSystemId");
   if (auto error =
@@ -195,12 +204,11 @@ std::variant<pb::EfsReplication, ApiError> AddDestination(const Call& call, cons
     return *error;
   const auto now_ms = ClusterTimeMs(call.services.metadata);
   if (!now_ms.ok()) return ErrorOf(now_ms.status());
-  pb::EfsReplication replication;
+  pb::EfsReplication replication = std::move(side);
   replication.set_id(call.services.random.Bytes(kReplicationIdBytes));
   replication.set_account(call.caller.account);
   replication.set_file_system(exists ? IdOf(call, asked.Text("FileSystemId"))
                                      : "fs-" + call.fresh_id);
-  replication.set_peer(peer);
   replication.set_other_account(source.from().account());
   replication.set_other_file_system(source.source());
   replication.set_created_ms(*now_ms);
@@ -210,10 +218,37 @@ std::variant<pb::EfsReplication, ApiError> AddDestination(const Call& call, cons
   return replication;
 }
 
+std::variant<pb::EfsReplication, ApiError> PrepareDestination(
+    const Call& call, const pb::EfsReplication& side, const pb::PeerRequest::Prepare& source) {
+  const std::string& account = call.caller.account;
+  // Users name a replication by its source, so that id must be unambiguous.
+  if (FindFileSystem(call, source.source()))
+    return InvalidReplication("The destination's account has a file system with the source's id.");
+  if (const auto earlier = FindReplication(call.records, account, source.source())) {
+    const bool is_repeated = earlier->has_destination() && earlier->peer() == side.peer() &&
+                             earlier->role_arn() == side.role_arn() && !earlier->deleting() &&
+                             earlier->destination().transfer() == 0 &&
+                             call.input.Text("FileSystemId") ==
+                                 (earlier->destination().existed() ? earlier->file_system() : "");
+    if (is_repeated) return *earlier;
+    const char* const relation =
+        earlier->has_source() ? " still replicates to" : " is still a destination of";
+    return ApiError{409,
+                    "ConflictException",
+                    absl::StrCat(earlier->file_system(), relation,
+                                 " this source: delete that configuration first."),
+                    {}};
+  }
+  auto added = AddDestination(call, call.input, side, source);
+  if (const auto* replication = std::get_if<pb::EfsReplication>(&added))
+    call.records.PutText(efs_keys::ReplicaOf(account, source.source()), replication->file_system());
+  return added;
+}
+
 absl::Status TellPeer(const Call& call, const pb::EfsReplication& replication,
                       const pb::PeerRequest& request) {
   const auto peer = PeerClient::Open(call.services.records, call.services.root_key,
-                                     replication.account(), replication.peer());
+                                     PeerAccountOf(replication), replication.peer());
   return peer.ok() ? (*peer)->Call(replication, request).status() : peer.status();
 }
 

@@ -14,6 +14,8 @@ namespace openefs::control::efs {
 
 ApiError InvalidReplication(std::string message);
 
+ApiError ReplicationDenied(std::string message);
+
 // For a status of PeerClient. It names the cause, and clients do not retry it.
 ApiError PeerError(const absl::Status& status, const std::string& advice = "");
 
@@ -25,10 +27,15 @@ std::variant<pb::EfsReplication, ApiError> ReplicationNamed(const Call& call,
                                                             const std::string& id);
 
 // Creates or claims the file system that `asked` describes (FileSystemId, AvailabilityZoneName,
-// KmsKeyId), and stores its side of a new replication. `peer` is empty for a local source.
+// KmsKeyId), and stores its side of a new replication. `side` has what leads to the source: `peer`,
+// and the fields of consent.
 std::variant<pb::EfsReplication, ApiError> AddDestination(const Call& call, const Input& asked,
-                                                          const std::string& peer,
+                                                          pb::EfsReplication side,
                                                           const pb::PeerRequest::Prepare& source);
+// The same for a source in another cluster or account, which may repeat its request. The call's
+// members describe the file system.
+std::variant<pb::EfsReplication, ApiError> PrepareDestination(
+    const Call& call, const pb::EfsReplication& side, const pb::PeerRequest::Prepare& source);
 
 // To the other side, which is in a peer.
 absl::Status TellPeer(const Call& call, const pb::EfsReplication& replication,

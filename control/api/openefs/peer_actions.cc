@@ -5,11 +5,12 @@
 
 #include "common/sigv4.h"
 #include "control/api/efs/errors.h"
+#include "control/api/efs/other_account.h"
 #include "control/api/efs/replication.h"
-#include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/records/typed_records.h"
 #include "control/replication/configuration.h"
+#include "control/replication/consent.h"
 #include "control/replication/lineage.h"
 #include "control/replication/peer_messages.h"
 #include "control/replication/peers.h"
@@ -35,9 +36,12 @@ ApiResult AnswerPeer(absl::StatusOr<std::string> answer) {
 std::optional<pb::EfsReplication> ReplicationOfPeer(const efs::Call& call,
                                                     const pb::PeerRequest& request,
                                                     pb::EfsReplication::SideCase side) {
+  const std::string& owner =
+      request.destination_account().empty() ? call.caller.account : request.destination_account();
   auto replication = call.records.Find<pb::EfsReplication>(
-      efs_keys::Replication(call.caller.account, call.input.Text("FileSystemId")));
+      efs_keys::Replication(owner, call.input.Text("FileSystemId")));
   if (!replication || replication->side_case() != side ||
+      PeerAccountOf(*replication) != call.caller.account ||
       !SameSignature(replication->id(), request.replication()))
     return std::nullopt;
   return replication;
@@ -50,45 +54,39 @@ ApiResult AnswerPrepared(const pb::EfsReplication& replication) {
   return AnswerPeer(prepared.SerializeAsString());
 }
 
-ApiResult PrepareReplica(const efs::Call& call, const pb::PeerRequest::Prepare& source) {
+ApiResult PrepareReplica(const efs::Call& call, const pb::PeerRequest& request) {
   const std::string& account = call.caller.account;
-  const auto peer = FindPeerRegion(call.services.records, account, source.from());
+  const auto peer = FindPeerRegion(call.services.records, account, request.prepare().from());
   if (!peer.ok()) return ErrorOf(peer.status());
   if (peer->empty())
     return efs::InvalidReplication(
         "The source is not a peer of the destination: run `openefs cluster peer add` there too.");
-  // Users name a replication by its source, so that id must be unambiguous.
-  if (efs::FindFileSystem(call, source.source()))
-    return efs::InvalidReplication(
-        "The destination's account has a file system with the source's id.");
-
-  if (const auto earlier = FindReplication(call.records, account, source.source())) {
-    const bool is_repeated = earlier->peer() == *peer && !earlier->deleting() &&
-                             earlier->destination().transfer() == 0 &&
-                             call.input.Text("FileSystemId") ==
-                                 (earlier->destination().existed() ? earlier->file_system() : "");
-    if (is_repeated) return AnswerPrepared(*earlier);
-    return ApiError{409,
-                    "ConflictException",
-                    earlier->file_system() +
-                        " is still a destination of this source: delete that configuration first.",
-                    {}};
-  }
-  const auto added = efs::AddDestination(call, call.input, *peer, source);
-  if (const auto* error = std::get_if<ApiError>(&added)) return *error;
-  const auto& replication = std::get<pb::EfsReplication>(added);
-  call.records.PutText(efs_keys::ReplicaOf(account, source.source()), replication.file_system());
-  return AnswerPrepared(replication);
+  pb::EfsReplication side;
+  side.set_peer(*peer);
+  // This cluster knows the source only by the key that it has issued, so the role is of that
+  // account.
+  const auto prepared =
+      request.destination_account().empty()
+          ? efs::PrepareDestination(call, side, request.prepare())
+          : efs::PrepareInOtherAccount(
+                call,
+                {.account = request.destination_account(), .id = call.input.Text("FileSystemId")},
+                efs::RoleInAccount(request.principal(), account), *peer, request.prepare());
+  if (const auto* error = std::get_if<ApiError>(&prepared)) return *error;
+  return AnswerPrepared(std::get<pb::EfsReplication>(prepared));
 }
 
 ApiResult EndForPeer(const efs::Call& call, const pb::PeerRequest& request,
                      const std::optional<pb::EfsReplication>& replication) {
-  if (replication && IsFromStalePeer(*replication, request)) {
+  if (!replication) return efs::Reply(200);
+  if (IsFromStalePeer(*replication, request)) {
     return efs::BadRequest(
         "The caller has missed syncs, so it is a clone or was recovered, and can end only its own "
         "side.");
   }
-  if (replication) EndReplication(call.records, *replication);
+  const absl::Status allowed = CheckMayEnd(call.records, *replication, request.principal());
+  if (!allowed.ok()) return efs::ReplicationDenied(std::string(allowed.message()));
+  EndReplication(call.records, *replication);
   return efs::Reply(200);
 }
 
@@ -113,15 +111,15 @@ ApiResult ReplicationRead(const efs::Call& call) {
 ApiResult ReplicationWrite(const efs::Call& call) {
   const auto request = ParsePeerRequest(call.input.Bytes("PeerRequest"));
   if (!request.ok()) return AnswerPeer(request.status());
-  if (request->has_prepare()) return PrepareReplica(call, request->prepare());
-  auto replication = ReplicationOfPeer(call, *request, pb::EfsReplication::kDestination);
+  if (request->has_prepare()) return PrepareReplica(call, *request);
+  const auto replication = ReplicationOfPeer(call, *request, pb::EfsReplication::kDestination);
   if (request->end()) return EndForPeer(call, *request, replication);
   if (!request->sync_now()) return efs::BadRequest("A destination has no such call.");
   if (!replication) return efs::ReplicationNotFound(call.input.Text("FileSystemId"));
   const auto now_ms = ClusterTimeMs(call.services.metadata);
   if (!now_ms.ok()) return ErrorOf(now_ms.status());
-  replication->mutable_destination()->set_requested_ms(*now_ms);
-  StoreReplication(call.records, *replication);
+  if (const absl::Status asked = RequestSync(call.records, *replication, *now_ms); !asked.ok())
+    return ApiError{409, "ConflictException", std::string(asked.message()), {}};
   return efs::Reply(200);
 }
 

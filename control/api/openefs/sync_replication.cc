@@ -21,12 +21,16 @@ ApiResult SyncReplication(const efs::Call& call) {
     if (const absl::Status told = efs::TellPeer(call, replication, request); !told.ok())
       return efs::PeerError(told);
   } else {
-    auto destination =
-        FindReplication(call.records, call.caller.account, DestinationIdOf(replication));
-    if (!destination || !destination->has_destination())
-      return efs::ReplicationNotFound(replication.file_system());
-    destination->mutable_destination()->set_requested_ms(*now_ms);
-    StoreReplication(call.records, *destination);
+    const auto destination =
+        replication.has_source() ? FindOtherSide(call.records, replication) : replication;
+    if (!destination) return efs::ReplicationNotFound(replication.other_file_system());
+    if (const absl::Status asked = RequestSync(call.records, *destination, *now_ms); !asked.ok())
+      return ApiError{409, "ConflictException", std::string(asked.message()), {}};
+  }
+  if (replication.has_source() && replication.status().refused()) {
+    pb::EfsReplication source = replication;
+    ForgetRefusal(source, *now_ms);
+    StoreReplication(call.records, source);
   }
   return efs::Reply(202, {{"RequestedMs", *now_ms}});
 }
