@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
-#include <cstdlib>
 
 #include "common/log.h"
+#include "tests/common/seeds.h"
 #include "tests/moves/world.h"
 
 namespace openefs::moves {
@@ -12,11 +12,6 @@ std::string RunSeed(uint64_t seed, Planted planted, Counts* counts) {
   std::string failure = world.Run();
   counts->Add(world.counts());
   return failure;
-}
-
-uint64_t NumberFromEnvironment(const char* name, uint64_t otherwise) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? otherwise : std::strtoull(value, nullptr, 10);
 }
 
 }  // namespace
@@ -40,7 +35,7 @@ TEST_CASE("places move under faults, and nothing acknowledged is out of reach", 
 TEST_CASE("one host grows to three zones under faults, and loses nothing", "[seeds][growth]") {
   SetLogLevel(LogLevel::kError);
   Counts counts;
-  for (uint64_t seed = 1; seed <= NumberFromEnvironment("OPENEFS_SEEDS", 30); ++seed) {
+  for (const uint64_t seed : SeedsToRun(1, 30)) {
     CAPTURE(seed);
     World world({.seed = seed, .events = 800, .first_host_disks = 1 + static_cast<int>(seed % 3)});
     CHECK(world.Run() == "");
@@ -56,7 +51,7 @@ TEST_CASE("one host grows to three zones under faults, and loses nothing", "[see
 TEST_CASE("a pool gains placement groups under faults, and loses nothing", "[seeds][growth]") {
   SetLogLevel(LogLevel::kError);
   Counts counts;
-  for (uint64_t seed = 1; seed <= NumberFromEnvironment("OPENEFS_SEEDS", 20); ++seed) {
+  for (const uint64_t seed : SeedsToRun(1, 20)) {
     CAPTURE(seed);
     World world({.seed = seed, .events = 800, .grows = true, .spare_nodes = 1});
     CHECK(world.Run() == "");

@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "sim/sim_cluster.h"
+#include "tests/common/seeds.h"
 
 namespace openefs::replication::sim {
 namespace {
@@ -27,7 +28,8 @@ TEST_CASE("the core keeps its promises under faults", "[seeds]") {
   }
   const char* more = std::getenv("OPENEFS_SIM_SEEDS");
   const uint64_t seeds = more != nullptr ? std::strtoull(more, nullptr, 10) : 300;
-  for (uint64_t seed = 1; seed <= seeds; ++seed) {
+  for (uint64_t seed = FirstSeed(1); seed < FirstSeed(1) + seeds; ++seed) {
+    CAPTURE(seed);
     REQUIRE(RunSeed(SimOptions::FromSeed(seed), counts) == "");
   }
   WARN("seeds=" << seeds << " " << counts.ToString());

@@ -9,6 +9,7 @@
 #include "control/bucket/jobs.h"
 #include "control/bucket/sole_writer.h"
 #include "control/repair/jobs.h"
+#include "tests/common/seeds.h"
 #include "tests/control/bucket/test_bucket.h"
 #include "tests/rollback/site.h"
 
@@ -255,8 +256,7 @@ TEST_CASE("bucket: a listing finds lost objects, but is not believed by itself")
 }
 
 TEST_CASE("bucket: no random history deletes an object that was live within a week", "[seeds]") {
-  const char* const seeds = std::getenv("OPENEFS_SEEDS");
-  for (int seed = 0; seed < (seeds != nullptr ? std::stoi(seeds) : 4); ++seed) {
+  for (const int seed : SeedsToRun(0, 4)) {
     INFO("seed " << seed);
     BucketHistory history(seed);
     for (int step = 0; step < 60; ++step) history.Step();

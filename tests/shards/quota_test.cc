@@ -6,6 +6,7 @@
 #include "metadata/contract/shard_choice.h"
 #include "proto/records.pb.h"
 #include "tests/common/environment.h"
+#include "tests/common/seeds.h"
 #include "tests/shards/tree.h"
 
 namespace openefs::shards {
@@ -196,7 +197,7 @@ pb::QuotaAmount SimulateLending(uint64_t seed, bool forgets_recalls, int* refusa
 TEST_CASE("quotas: shards never use more than the limit together, and can use all of it",
           "[seeds]") {
   int refusals = 0;
-  for (uint64_t seed = 1; seed <= QuotaSeeds(); ++seed) {
+  for (uint64_t seed = FirstSeed(1); seed < FirstSeed(1) + QuotaSeeds(); ++seed) {
     CAPTURE(seed);
     REQUIRE(SimulateLending(seed, /*forgets_recalls=*/false, &refusals).DebugString() == "");
   }
@@ -211,7 +212,7 @@ TEST_CASE("quotas: the simulation finds a recall that does not reach its shard",
 }
 
 TEST_CASE("quotas: a tree over shards is labelled and unlabelled while its files move", "[seeds]") {
-  for (uint64_t seed = 1; seed <= QuotaSeeds(); ++seed) {
+  for (uint64_t seed = FirstSeed(1); seed < FirstSeed(1) + QuotaSeeds(); ++seed) {
     CAPTURE(seed);
     QuotaTree tree(seed);
     tree.Must(Spread(seed % 2 == 0 ? tree.top : tree.directories[0]));

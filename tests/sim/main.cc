@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "common/log.h"
+#include "tests/common/seeds.h"
 #include "tests/sim/cluster.h"
 
 namespace openefs::sim {
@@ -17,7 +18,7 @@ namespace {
 
 struct Arguments {
   uint64_t seeds = 100;
-  uint64_t from = 1;
+  uint64_t from = FirstSeed(1);
   uint64_t seconds = 0;  // not 0: stop after so long
   bool keep_going = false;
   bool verbose = false;
@@ -31,7 +32,7 @@ int Usage() {
       "usage: openefs-sim [--seeds N] [--from S] [--seconds T] [--keep-going] [--verbose]\n"
       "                   [--sick | --cached] [--set NAME=VALUE]...\n"
       "Runs seeds S to S + N - 1, for T seconds at most. Exits 1 at the first that breaks a\n"
-      "promise. NAME is one of:");
+      "promise. S defaults to $OPENEFS_FROM, or 1. NAME is one of:");
   for (const std::string_view name : SimOptions::Names()) {
     std::fprintf(stderr, " %.*s", static_cast<int>(name.size()), name.data());
   }
@@ -102,8 +103,8 @@ int Main(int argc, char** argv) {
     if (!arguments.keep_going) break;
   }
   const double seconds = std::chrono::duration<double>(Clock::now() - begin).count();
-  std::printf("%s%lu seeds, %lu failed, %.1f s\n", counts.ToString().c_str(), runs, failures,
-              seconds);
+  std::printf("%s%lu seeds from %lu, %lu failed, %.1f s\n", counts.ToString().c_str(), runs,
+              arguments.from, failures, seconds);
   return failures == 0 ? 0 : 1;
 }
 

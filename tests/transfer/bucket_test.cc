@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/cold_bucket.h"
+#include "tests/common/seeds.h"
 #include "tests/transfer/tended_volume.h"
 
 namespace openefs::transfer_test {
@@ -221,9 +222,8 @@ class BucketWalk {
 };
 
 TEST_CASE("bucket: random histories with kills, snapshots, clones, packs and keys", "[model]") {
-  const char* const seeds = std::getenv("OPENEFS_SEEDS");
   int uploads = 0;
-  for (int seed = 0; seed < (seeds != nullptr ? std::stoi(seeds) : 4); ++seed) {
+  for (const int seed : SeedsToRun(0, 4)) {
     INFO("seed " << seed);
     TendedVolume fs(metadata::kNewestRules, seed % 3 == 2 ? 2 : 1);
     fs.EnablePacking();

@@ -9,6 +9,7 @@
 #include "common/shards.h"
 #include "control/lifecycle/jobs.h"
 #include "control/records/cluster_settings.h"
+#include "tests/common/seeds.h"
 #include "tests/control/fakes.h"
 #include "tests/metadata/store/aged_engine.h"
 #include "tests/transfer/volume.h"
@@ -229,8 +230,7 @@ class History {
 };
 
 TEST_CASE("a state plus the diff is the other state", "[model]") {
-  const char* seeds = std::getenv("OPENEFS_SEEDS");
-  for (int seed = 0; seed < (seeds != nullptr ? std::stoi(seeds) : 4); ++seed) {
+  for (const int seed : SeedsToRun(0, 4)) {
     CAPTURE(seed);
     World world;
     History(&world, seed % 2 == 0 ? 1 : 4, seed).Run(6, /*with_cuts=*/true);

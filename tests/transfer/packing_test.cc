@@ -9,6 +9,7 @@
 #include "common/sigv4.h"
 #include "control/records/cluster_settings.h"
 #include "metadata/schema/packing.h"
+#include "tests/common/seeds.h"
 #include "tests/transfer/tended_volume.h"
 
 namespace openefs::transfer_test {
@@ -417,8 +418,7 @@ class PackingWalk {
 };
 
 TEST_CASE("packing: random histories of small files, with crashes of the jobs", "[model]") {
-  const char* const seeds = std::getenv("OPENEFS_SEEDS");
-  for (int seed = 0; seed < (seeds != nullptr ? std::stoi(seeds) : 6); ++seed) {
+  for (const int seed : SeedsToRun(0, 6)) {
     INFO("seed " << seed);
     TendedVolume fs(metadata::kNewestRules, seed % 3 == 2 ? 2 : 1);
     fs.EnablePacking();

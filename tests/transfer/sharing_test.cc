@@ -7,6 +7,7 @@
 #include "common/blob_ids.h"
 #include "metadata/contract/rewrite_commit.h"
 #include "metadata/fsck/check.h"
+#include "tests/common/seeds.h"
 #include "tests/metadata/store/aged_engine.h"
 #include "tests/transfer/tended_volume.h"
 
@@ -98,9 +99,8 @@ class SharingWalk {
 };
 
 TEST_CASE("sharing: random histories store little more than their distinct bytes", "[model]") {
-  const char* const seeds = std::getenv("OPENEFS_SEEDS");
   double worst = 0;
-  for (int seed = 0; seed < (seeds != nullptr ? std::stoi(seeds) : 6); ++seed) {
+  for (const int seed : SeedsToRun(0, 6)) {
     INFO("seed " << seed);
     TendedVolume fs(metadata::kNewestRules, seed % 3 == 2 ? 2 : 1);
     if (seed % 2 == 1) fs.EnablePacking();
@@ -114,7 +114,8 @@ TEST_CASE("sharing: random histories store little more than their distinct bytes
     fs.volume.DeleteAndRequireNoRows();
     CHECK(fs.Rows(KeyTag::kBackReference) == 0);
   }
-  if (seeds != nullptr) WARN("the highest ratio of stored to distinct bytes was " << worst);
+  if (std::getenv("OPENEFS_SEEDS") != nullptr)
+    WARN("the highest ratio of stored to distinct bytes was " << worst);
 }
 
 TEST_CASE("sharing: the same holds on an aged store") {

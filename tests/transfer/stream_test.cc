@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "metadata/schema/keys.h"
+#include "tests/common/seeds.h"
 #include "tests/metadata/mutated_stream.h"
 #include "tests/transfer/volume.h"
 
@@ -203,7 +204,7 @@ TEST_CASE("mutated streams never crash the receiver or its later clients", "[mod
   const char* seeds = std::getenv("OPENEFS_SEEDS");
   const int count = 250 * (seeds != nullptr ? std::stoi(seeds) : 4);
   int accepted = 0;
-  for (int seed = 0; seed < count; ++seed)
+  for (int seed = FirstSeed(0); seed < FirstSeed(0) + count; ++seed)
     accepted += metadata::ReceiveMutatedStream(SeededRandom(seed).Bytes(size_t{4} << seed % 3));
   CHECK(accepted > count / 20);
   CHECK(accepted < count / 2);
