@@ -36,9 +36,12 @@ usage() {
   cat <<'USAGE'
 ./do dev [OPTION...]   build, then run a cluster of three zones in one process, serving NFS (openefs dev)
 ./do test [OPTION...]  build, then unit tests, simulators, API clients and real Linux clients; options go to ctest
-./do test-long [PART]  the checks before a release, which take hours: benches, upgrade, defaults, hosts, simulators,
+./do release-check     check this commit before its release, in under three hours; it resumes. See its --help
+./do test-long [PART]  the long tests, which take more than a day: benches, upgrade, defaults, hosts, simulators,
                        damage, runbooks, fsck, packing, guests, quotas, partition, s3, ageing, asan, tsan, fuzz, lab,
                        kubernetes, packages, debian13, rocksdb, arm64
+./do test-long --minutes N
+                       the parts that have waited longest, as many as fit into N minutes; --list shows their order
 ./do setup [build]     install what building and testing need, or only building (dev and test do it by themselves)
 ./do build [PRESET]    build a preset: release (default), debug, asan, tsan, fuzz, coverage; arm64 cross-builds
 ./do unit [PRESET]     build and run the unit tests of a preset
@@ -156,7 +159,7 @@ long_part() {  # PART [CTEST_ARGUMENT...]
   setup
   [[ $part != kubernetes ]] || install_missing qemu-system-x86
   [[ " packages debian13 rocksdb arm64 " != *" $part "* ]] || install_missing debootstrap file
-  [[ $part != runbooks ]] || install_missing dbus
+  [[ $part != runbooks ]] || install_missing dbus fpart rclone
   [[ $part != s3 ]] || install_missing ceph-mon ceph-osd radosgw
   case $part in
     benches) build release benches ;;
@@ -190,11 +193,9 @@ long_part() {  # PART [CTEST_ARGUMENT...]
   esac
 }
 
-# A part that fails does not keep the others from running.
-long_run() {
-  local part failed=()
-  for part in "${long_parts[@]}"; do ./do test-long "$part" || failed+=("$part"); done
-  ((${#failed[@]} == 0)) || { echo "test-long: failed: ${failed[*]}" >&2; exit 1; }
+checks() {  # release-check|test-long [OPTION...]
+  install_missing python3 git
+  exec tests/checks/checks.py "$@"
 }
 
 command=${1:-help}; shift || true
@@ -213,7 +214,8 @@ case $command in
     tests/tools/get terraform >/dev/null || true  # a large download, kept out of the time limit of the test that reports its failure
     run_tests release test "$@"
     ;;
-  test-long) if (($#)); then long_part "$@"; else long_run; fi ;;
+  release-check) checks release-check "$@" ;;
+  test-long) if [[ ${1:--} == -* ]]; then checks test-long "$@"; else long_part "$@"; fi ;;
   guest)
     install_missing "${packages[@]}" "${test_packages[@]}"
     build release openefs

@@ -29,15 +29,26 @@ function(system_test name slots timeout)
     SKIP_RETURN_CODE 77)
 endfunction()
 
-# long_test("PART: name" COMMAND...): a test that only `./do test-long PART` runs, with production defaults. It runs alone,
-# except that simulators, which have one thread and virtual time, get a processor each.
-function(long_test name)
+# A test that CTest only knows with `-C configuration`. It runs alone, except that simulators, which have one thread and
+# virtual time, get a processor each.
+function(separate_test configuration name)
   string(REGEX REPLACE ":.*" "" label "${name}")
-  add_test(NAME "${name}" CONFIGURATIONS long COMMAND cpu_time ${ARGN})
+  add_test(NAME "${name}" CONFIGURATIONS ${configuration} COMMAND cpu_time ${ARGN})
   set_tests_properties("${name}" PROPERTIES LABELS ${label} RUN_SERIAL TRUE TIMEOUT 43200 SKIP_RETURN_CODE 77)
-  if(label STREQUAL "simulators")
+  if(label MATCHES "simulators$")
     set_tests_properties("${name}" PROPERTIES RUN_SERIAL FALSE PROCESSORS ${processor_slots})
   endif()
+endfunction()
+
+# long_test("PART: name" COMMAND...): a test that only `./do test-long PART` runs, with production defaults.
+function(long_test name)
+  separate_test(long "${name}" ${ARGN})
+endfunction()
+
+# check_test("PART: name" COMMAND...): a test that only `./do release-check` runs, as "check-PART: name".
+function(check_test name)
+  separate_test(check "check-${name}" ${ARGN})
+  set_tests_properties("check-${name}" PROPERTIES TIMEOUT 2400)
 endfunction()
 
 # catch_tests(program prefix label filter): one CTest entry for each of the program's cases that match Catch2's filter.

@@ -11,6 +11,7 @@ import clang_tidy
 import selection
 
 HERE = Path(__file__).resolve().parent
+SKIPPED = 77
 
 
 def succeeds(*command: str | Path) -> bool:
@@ -33,8 +34,8 @@ def pyflakes(files: list[Path]) -> bool:
 
 
 def needs_types(path: Path) -> bool:
-    """Tests and their helpers need no type annotations. The linter itself does."""
-    return path.parts[0] != "tests" or (path.parts[1] == "lint" and not path.stem.endswith("_test"))
+    """Tests and their helpers need no type annotations. The linter and the release check do."""
+    return path.parts[0] != "tests" or (path.parts[1] in ("lint", "checks") and not path.stem.endswith("_test"))
 
 
 def mypy(files: list[Path]) -> bool:
@@ -51,12 +52,20 @@ def eslint(files: list[Path]) -> bool:
                     "--config", HERE / "eslint.config.cjs", "--", *files)
 
 
+def actionlint(files: list[Path]) -> bool:
+    tool = subprocess.run([HERE.parent / "tools/get", "actionlint"], stdout=subprocess.PIPE, text=True)
+    if tool.returncode == SKIPPED:  # Debian has no actionlint, and a contributor may have no micromamba
+        return os.environ.get("CI") != "true"
+    tool.check_returncode()
+    return succeeds(tool.stdout.strip() + "/bin/actionlint", "-oneline", "--", *files)
+
+
 def source_file(name: str) -> Path:
     path = Path(os.path.relpath(name))
     if not path.is_file() or path.parts[0] == "..":
         raise argparse.ArgumentTypeError(f"{name} is not a file in the repository")
     if selection.language_of(path) is None:
-        raise argparse.ArgumentTypeError(f"{name} is not C, C++, shell, Python or JavaScript")
+        raise argparse.ArgumentTypeError(f"{name} is not C, C++, shell, Python, JavaScript or a workflow")
     return path
 
 
@@ -74,6 +83,7 @@ def main() -> None:
         ("pyflakes", pyflakes, written_in("python")),
         ("mypy", mypy, [path for path in written_in("python") if needs_types(path)]),
         ("eslint", eslint, written_in("javascript")),
+        ("actionlint", actionlint, written_in("workflow")),
         ("clang-tidy (C)", clang_tidy.check_c, written_in("c")),
         ("clang-tidy (C++)", clang_tidy.check_cxx, written_in("c++")),
     ]:

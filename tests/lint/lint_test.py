@@ -60,6 +60,14 @@ class LintTest(unittest.TestCase):
             self.write(name, good + "\n")
         self.lint(0)
 
+    @unittest.skipUnless(shutil.which("micromamba"), "actionlint cannot be installed without micromamba")
+    def test_a_workflow_is_checked(self):
+        workflow = "on: push\njobs:\n  test:\n    runs-on: ubuntu-24.04\n    steps:\n      - %s: ./do test\n"
+        self.write(".github/workflows/a.yml", workflow % "runs")
+        self.assertRegex(self.lint(1), r"(?s)a\.yml:6.*failed: actionlint")
+        self.write(".github/workflows/a.yml", workflow % "run")
+        self.lint(0)
+
     def test_an_exemption_follows_a_move_but_not_a_copy(self):
         old = self.write("old.sh", "cd a\n")
         self.write(selection.EXEMPT_LIST, f"{selection.fingerprint(old)} old.sh\n")

@@ -7,12 +7,15 @@ import subprocess
 from pathlib import Path
 
 EXEMPT_LIST = Path("tests/lint/exempt.txt")
+WORKFLOWS = Path(".github/workflows")
 SUFFIXES = {".cc": "c++", ".h": "c++", ".c": "c", ".py": "python", ".sh": "shell", ".bash": "shell",
             ".js": "javascript", ".mjs": "javascript", ".cjs": "javascript"}
 INTERPRETERS = {b"sh": "shell", b"bash": "shell", b"dash": "shell", b"python": "python", b"node": "javascript"}
 
 
 def language_of(path: Path) -> str | None:
+    if path.parent == WORKFLOWS and path.suffix in (".yml", ".yaml"):
+        return "workflow"
     if path.suffix in SUFFIXES:
         return SUFFIXES[path.suffix]
     with path.open("rb") as file:

@@ -1,0 +1,31 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          generate-run-shell: false
+          post-cleanup: none
+          micromamba-binary-path: /home/runner/.local/bin/micromamba
+      - run: .ci/in-debian .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: results
+          path: build/release/results
