@@ -38,7 +38,7 @@ install(PROGRAMS ${deploy}/package/mount.openefs DESTINATION ${usr}/sbin)
 install(FILES ${made}/openefs.1.gz DESTINATION ${usr}/share/man/man1)
 install(FILES ${deploy}/package/completion.bash DESTINATION ${usr}/share/bash-completion/completions RENAME openefs)
 install(FILES ${deploy}/observe/alerts.yml ${deploy}/observe/dashboard.json DESTINATION ${usr}/share/openefs)
-install(FILES ${deploy}/package/copyright DESTINATION ${usr}/share/doc/openefs)
+install(FILES ${deploy}/package/copyright ${PROJECT_SOURCE_DIR}/CHANGELOG.md DESTINATION ${usr}/share/doc/openefs)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION ${usr}/share/doc/openefs)
 install(DIRECTORY ${deploy}/config/ DESTINATION ${usr}/share/doc/openefs/examples)
 

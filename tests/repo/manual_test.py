@@ -24,7 +24,7 @@ OPENEFS = ""
 @functools.cache
 def files():
     """The text of every source file and page, by path."""
-    paths = [ROOT / "README.md", ROOT / "do", ROOT / "CMakeLists.txt"]
+    paths = [*ROOT.glob("*.md"), ROOT / "do", ROOT / "CMakeLists.txt"]
     paths += [path for folder in FOLDERS for path in (ROOT / folder).rglob("*") if not GENERATED & set(path.parts)]
     return {path: path.read_text("utf-8", "replace") for path in paths if path.is_file() and path != THIS_FILE}
 
