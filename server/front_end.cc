@@ -315,7 +315,7 @@ class FrontEndImpl final : public FrontEnd {
     }
     if (keeper_ != nullptr) {
       *self->add_limits() =
-          LimitUseOf("floating_addresses", keeper_->held(), AddressKeeper::kMostAddresses, scope);
+          LimitUseOf("floating_addresses", keeper_->weight(), AddressKeeper::kMostAddresses, scope);
     }
   }
 

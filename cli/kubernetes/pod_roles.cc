@@ -35,6 +35,15 @@ HostOptions HostOfPod(const PodOptions& options, const std::string& zone) {
   return host;
 }
 
+// The role may have been stored by an installation that had the other family.
+void BindToServiceFamily(const PodOptions& options, RoleConfig& config) {
+  const std::string bind = HostOfPod(options, config.az).bind;
+  for (std::string* listen : {&config.calls_listen, &config.api_listen}) {
+    if (!listen->empty()) *listen = JoinHostPort(bind, PortIn(*listen));
+  }
+  if (!config.nfs_listen.empty()) config.nfs_listen = {bind};
+}
+
 std::string InitialHostsPath() { return HostOfPod().config_dir + "/initial-hosts"; }
 
 absl::StatusOr<std::string> WithPodSettings(RoleConfig config, const std::string& settings) {
@@ -140,6 +149,7 @@ absl::Status WritePodConfigs(const PodOptions& options) {
   for (const HostRole& role : roles) {
     if (role.config.role == Role::kDataNode) continue;
     RoleConfig config = role.config;
+    BindToServiceFamily(options, config);
     // It is used only while this pod is the only voter.
     if (config.role == Role::kMetadata && options.has_mirror)
       config.mirror_dir = PodMirrorDirectory(options);

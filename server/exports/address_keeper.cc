@@ -133,6 +133,13 @@ void AddressKeeper::Renew(int64_t now_ms) {
   host_->Announce(contested);
 }
 
+size_t AddressKeeper::weight() const {
+  size_t weight = 0;
+  for (const auto& [address, holding] : held_)
+    weight += address.find(':') == std::string::npos ? 1 : kWeightOfIpv6;
+  return weight;
+}
+
 void AddressKeeper::DropAll() {
   std::vector<std::string> all;
   for (const auto& [address, holding] : std::exchange(held_, {})) all.push_back(address);

@@ -33,6 +33,8 @@ class AddressKeeper {
   // The kernel's time to renew all addresses grows with their square. Beyond so many it delays the
   // heartbeats by much of their lease. Nothing enforces it, but status warns.
   static constexpr size_t kMostAddresses = 10'000;
+  // Renewing a thousand IPv6 addresses takes 0.3 s, about as long as ten times as many of IPv4.
+  static constexpr size_t kWeightOfIpv6 = 10;
 
   // Ends the connections that came to these addresses: once their requests are answered, or at
   // once. At once, it returns when they are closed.
@@ -54,6 +56,8 @@ class AddressKeeper {
   bool MayHold() const { return host_->IsReachable(); }
 
   size_t held() const { return held_.size(); }
+  // What counts towards kMostAddresses.
+  size_t weight() const;
   std::vector<std::string> conflicts() const { return detector_.conflicts(); }
   // When nobody is served any more.
   void DropAll();

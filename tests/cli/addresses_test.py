@@ -22,15 +22,13 @@ import unittest
 
 import join_test
 import nfs
+import own_network
 from join_test import NFS_PORT, ZONES
+from own_network import ip
 from waiting import wait_for
 
 FILE_BYTES = 64 << 10  # too large to be stored inline
 CLIENTS = "10.99.255.1"
-
-
-def ip(words):
-    subprocess.run(["ip", *words.split()], check=True)
 
 
 @contextlib.contextmanager
@@ -352,12 +350,8 @@ class ThreeHostsTest(Network):
 
 
 if __name__ == "__main__":
-    if "OPENEFS_OWN_NAMESPACES" not in os.environ:
-        os.environ.update(OPENEFS_OWN_NAMESPACES="1", PATH=os.environ["PATH"] + ":/usr/sbin:/sbin")
-        os.execvp("unshare", ["unshare", "-nm" if os.geteuid() == 0 else "-Urnm", "sh", "-c",
-                              'mount -t tmpfs tmpfs /run && touch /run/hosts && mount --bind /run/hosts /etc/hosts && exec "$@"',
-                              "sh", sys.executable, "-B", *sys.argv])
-    for step in "link set lo up", "link add br0 type bridge", "link set br0 up", f"address add {CLIENTS}/16 dev br0":
+    own_network.enter()
+    for step in "link add br0 type bridge", "link set br0 up", f"address add {CLIENTS}/16 dev br0":
         ip(step)
     join_test.OPENEFS = os.path.abspath(sys.argv.pop(1))
     unittest.main()

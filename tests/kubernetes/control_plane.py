@@ -16,7 +16,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/cli"), str(ROOT / "tests/csi")]
 
 KUBE = pathlib.Path(os.environ["KUBE"])
-HUB = os.environ["LAB_HUB_ADDRESS"]
+HUB = os.environ["KUBE_HUB"]
+HAS_IPV6 = ":" in HUB
+API_URL = f"https://[{HUB}]:6443" if HAS_IPV6 else f"https://{HUB}:6443"
 TLS = ssl.create_default_context(cafile=KUBE / "certificate")
 ADMIN = (KUBE / "tokens").read_text().split(",")[0]
 BEGAN = time.monotonic()
@@ -32,7 +34,7 @@ class Refused(Exception):
 
 def api(method, path, body=None, token=ADMIN):
     media_type = "application/merge-patch+json" if method == "PATCH" else "application/json"
-    request = urllib.request.Request(f"https://{HUB}:6443{path}", None if body is None else json.dumps(body).encode(),
+    request = urllib.request.Request(API_URL + path, None if body is None else json.dumps(body).encode(),
                                      {"Authorization": "Bearer " + token, "Content-Type": media_type}, method=method)
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=TLS))
     try:

@@ -2,6 +2,9 @@
 # PROGRAMS is the directory of `tests/tools/get kubernetes`, and KUBE an empty directory.
 # shellcheck shell=bash
 
+# A caller may replace the networks before it starts anything. The API's Service is the first of KUBE_SERVICES.
+KUBE_HUB=$LAB_HUB_ADDRESS KUBE_SERVICES=10.96.0.0/24 KUBE_API_SERVICE=10.96.0.1 KUBE_PODS=10.244.0.0/16
+
 kubectl() { in_net "$LAB_NET" "$PROGRAMS/bin/kubectl" --kubeconfig "$KUBE/config" --cache-dir "$KUBE/cache" "$@"; }
 
 kubernetes_spawn() {  # PROGRAM ARGUMENT...
@@ -16,15 +19,16 @@ kubernetes_stop() {
 }
 
 kubernetes_credentials() {
-  local token
+  local token host=$KUBE_HUB
+  [[ $host != *:* ]] || host="[$host]"
   token=$(openssl rand -hex 16)
   echo "$token,admin,admin,system:masters" >"$KUBE/tokens"
   openssl req -x509 -newkey rsa:2048 -nodes -keyout "$KUBE/key" -out "$KUBE/certificate" -subj /CN=kubernetes \
-    -addext "subjectAltName=IP:$LAB_HUB_ADDRESS,IP:10.96.0.1" 2>/dev/null
+    -addext "subjectAltName=IP:$KUBE_HUB,IP:$KUBE_API_SERVICE" 2>/dev/null
   cat >"$KUBE/config" <<CONFIG
 apiVersion: v1
 kind: Config
-clusters: [{name: lab, cluster: {server: "https://$LAB_HUB_ADDRESS:6443", certificate-authority: $KUBE/certificate}}]
+clusters: [{name: lab, cluster: {server: "https://$host:6443", certificate-authority: $KUBE/certificate}}]
 users: [{name: admin, user: {token: "$token"}}]
 contexts: [{name: lab, context: {cluster: lab, user: admin}}]
 current-context: lab
@@ -35,7 +39,7 @@ kubernetes_start_api() {
   kubernetes_credentials
   kubernetes_spawn "$PROGRAMS/bin/etcd" --data-dir "$KUBE/etcd" --unsafe-no-fsync
   kubernetes_spawn "$PROGRAMS/bin/kube-apiserver" --etcd-servers http://127.0.0.1:2379 \
-    --advertise-address "$LAB_HUB_ADDRESS" --bind-address "$LAB_HUB_ADDRESS" --service-cluster-ip-range 10.96.0.0/24 \
+    --advertise-address "$KUBE_HUB" --bind-address "$KUBE_HUB" --service-cluster-ip-range "$KUBE_SERVICES" \
     --tls-cert-file "$KUBE/certificate" --tls-private-key-file "$KUBE/key" --token-auth-file "$KUBE/tokens" \
     --service-account-key-file "$KUBE/key" --service-account-signing-key-file "$KUBE/key" --service-account-issuer lab \
     --kubelet-preferred-address-types InternalIP --allow-privileged --authorization-mode RBAC --profiling=false
@@ -52,7 +56,7 @@ kubernetes_start_controllers() {
 kubernetes_start_dns() {
   cat >"$KUBE/Corefile" <<CONFIG
 .:53 {
-  bind $LAB_HUB_ADDRESS
+  bind $KUBE_HUB
   kubernetes cluster.local {
     kubeconfig $KUBE/config lab
   }
@@ -68,7 +72,7 @@ apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
 clientConnection: {kubeconfig: $KUBE/config}
 mode: nftables
-clusterCIDR: 10.244.0.0/16
+clusterCIDR: "$KUBE_PODS"
 oomScoreAdj: 0
 conntrack: {maxPerCore: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s}
 CONFIG

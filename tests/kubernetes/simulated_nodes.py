@@ -7,6 +7,7 @@ and the mounts that the pod names. Containers of other images or of the host's n
 import base64
 import contextlib
 import http.client
+import ipaddress
 import itertools
 import json
 import os
@@ -21,14 +22,14 @@ import time
 import traceback
 
 import simulated_volumes
-from control_plane import HUB, KUBE, Refused, api, is_ready, run, token_of
+from control_plane import HAS_IPV6, HUB, KUBE, Refused, api, is_ready, run, token_of
 
 IMAGE = KUBE / "image-root"
 ROUND_S = 0.5
 HEARTBEAT_S = 60
 REFRESH_S = 5
 BACK_OFF_S = 3
-ADDRESSES = (f"10.244.{number // 250}.{number % 250 + 2}" for number in itertools.count())
+ADDRESSES = map(str, itertools.islice(ipaddress.ip_network(os.environ["KUBE_PODS"]), 2, None))
 
 
 def unpack_image(path=KUBE / "openefs.tar", root=IMAGE):
@@ -62,10 +63,13 @@ class Pod:
             self.sandbox.stdout.readline()
         self.enter = ["nsenter", "--target", str(self.sandbox.pid), "--net", "--uts"]
         link = f"pod{self.sandbox.pid}"
+        # Linux answers ARP for the addresses of all its interfaces, but Neighbor Discovery only for those of the link.
+        gateway, flags = ("fe80::1", "nodad") if HAS_IPV6 else (HUB, "")
         run("ip", "-batch", "-", input=f"link add {link} up type veth peer name eth0 netns {self.sandbox.pid}\n"
-                                       f"route add {self.address} dev {link} src {HUB}\n")
-        run(*self.enter, "ip", "-batch", "-", input=f"link set lo up\nlink set eth0 up\naddress add {self.address} dev eth0\n"
-                                                    f"route add default via {HUB} dev eth0 onlink\n")
+                                       f"route add {self.address} dev {link} src {HUB}\n"
+                                       + f"address add {gateway}/64 dev {link} nodad\n" * HAS_IPV6)
+        run(*self.enter, "ip", "-batch", "-", input=f"link set lo up\nlink set eth0 up\naddress add {self.address} dev eth0 {flags}\n"
+                                                    f"route add default via {gateway} dev eth0 onlink\n")
         (self.directory / "hosts").write_text(f"127.0.0.1 localhost\n{self.address} {self.name}\n")
         (self.directory / "resolv.conf").write_text(
             f"search {self.namespace}.svc.cluster.local svc.cluster.local cluster.local\nnameserver {HUB}\noptions ndots:5\n")
@@ -128,7 +132,7 @@ class Pod:
         fields = {"metadata.name": self.name, "spec.nodeName": self.spec["nodeName"]}
         environment = {each["name"]: each.get("value") or fields[each["valueFrom"]["fieldRef"]["fieldPath"]]
                        for each in container.get("env", [])}
-        environment |= {"KUBERNETES_SERVICE_HOST": "10.96.0.1", "KUBERNETES_SERVICE_PORT": "443"}
+        environment |= {"KUBERNETES_SERVICE_HOST": os.environ["KUBE_API_SERVICE"], "KUBERNETES_SERVICE_PORT": "443"}
         environment |= {name: value for name, value in os.environ.items() if name == "OPENEFS_TEST_SCALE"}
         words = [re.sub(r"\$\((\w+)\)", lambda found: environment[found[1]], word) for word in container["command"] + container.get("args", [])]
         mounts = [(each["mountPath"], str(self.volumes[each["name"]] / each.get("subPath", "")), each.get("readOnly", False))

@@ -11,7 +11,7 @@
 #include "control/api/efs/feature_version.h"
 #include "control/resources/network.h"
 #include "metadata/client/mount_addresses.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {

@@ -163,7 +163,7 @@ TEST_CASE("a data node's host is the one that others reach, unless it is told") 
     return LoadRoleConfig(Role::kDataNode, file.path())->host;
   };
   CHECK(host("calls_listen: 10.0.0.1:7002\n") == "10.0.0.1");
-  CHECK(host("calls_listen: \"[fd00::1]:7002\"\n") == "[fd00::1]");
+  CHECK(host("calls_listen: \"[fd00::1]:7002\"\n") == "fd00::1");
   CHECK(host("calls_listen: 0.0.0.0:7002\ncalls_advertise: node-1:7002\n") == "node-1");
   CHECK(host("calls_listen: 10.0.0.1:7002\nhost: rack-7\n") == "rack-7");
   CHECK(host("calls_listen: 127.0.0.1:7002\n") == "");

@@ -158,6 +158,14 @@ TEST_CASE("the front-ends of a zone divide its addresses") {
   for (uint64_t id = 1; id <= 3; ++id) CHECK(zone.Reached(id) > 0);
 }
 
+TEST_CASE("an IPv6 address counts tenfold towards the limit of a front-end") {
+  Zone zone(1);
+  const size_t before = zone.addresses.size();
+  zone.addresses.emplace_back("fd00::104");
+  zone.Run(1'000);
+  CHECK(zone.front_ends.at(1).keeper.weight() == before + 10);
+}
+
 TEST_CASE("addresses of a front-end that dies are elsewhere within one and a half seconds") {
   Zone zone(3);
   REQUIRE(zone.Reached(1) > 0);
