@@ -6,7 +6,7 @@
 
 #include "common/calls/revocation_list.h"
 #include "common/random.h"
-#include "metadata/contract/shard_choice.h"
+#include "metadata/contract/operation_properties.h"
 #include "metadata/secrets/access_key_record.h"
 #include "proto/bucket.pb.h"
 #include "proto/bucket_keys.h"
@@ -14,6 +14,7 @@
 #include "proto/efs_keys.h"
 #include "proto/enrolment.pb.h"
 #include "proto/enrolment_keys.h"
+#include "proto/home_directory_keys.h"
 
 namespace openefs::metadata {
 namespace {
@@ -25,8 +26,6 @@ bool IsAboutHalt(const pb::ChangeRecords::Change& change) {
 // What `openefs cluster restart` needs on a host that has no administrator to speak for it.
 bool IsPartOfRestart(const pb::Operation& operation) {
   switch (operation.kind_case()) {
-    case pb::Operation::kGetClusterState:
-      return true;
     case pb::Operation::kAcquireJobLease:
       return operation.acquire_job_lease().job() == efs_keys::kRestartLease;
     case pb::Operation::kReadRecords:
@@ -62,7 +61,7 @@ bool IsDataNodesWork(const tls::Identity& node, const pb::Operation& operation) 
                                        // RoutingClient::NothingToRenew
       return operation.renew_leases().client_ids().empty();
     default:
-      return IsPartOfRestart(operation);
+      return false;
   }
 }
 
@@ -85,33 +84,26 @@ bool ReportsBucketUse(const pb::ChangeRecords& records) {
 }
 
 bool IsFrontEndsWork(const pb::Operation& operation) {
-  if (IsPartOfRestart(operation)) return true;
-  switch (operation.kind_case()) {
-    case pb::Operation::kReadRecords:
-    case pb::Operation::kListRecordChanges:
-    case pb::Operation::kFrontEndHeartbeat:
-    case pb::Operation::kShareThroughput:
-    case pb::Operation::kRecordIo:
-    case pb::Operation::kNoteAccess:
-    case pb::Operation::kChangeLeases:
-    case pb::Operation::kWatchLeases:
-    case pb::Operation::kPollLock:
-    case pb::Operation::kReadQuotas:
-    case pb::Operation::kSyncQuota:
-    case pb::Operation::kLendQuota:
-    case pb::Operation::kFindLeg:
-    case pb::Operation::kFenceLeg:
-    case pb::Operation::kEndLeg:
-    case pb::Operation::kAdmitGuest:
+  return operation.has_renew_leases() || operation.has_read_records() ||
+         ReportsBucketUse(operation.change_records()) || SaysAvailable(operation.change_records());
+}
+
+// `node` is a front-end or a data node.
+bool MayRunOperation(const tls::Identity& node, const pb::Operation& operation) {
+  using Callers = OperationProperties::Callers;
+  const bool is_front_end = node.role == Role::kFrontend;
+  switch (PropertiesOf(operation).callers) {
+    case Callers::kAnyNode:
       return true;
-    case pb::Operation::kChangeRecords:
-      return ReportsBucketUse(operation.change_records()) ||
-             SaysAvailable(operation.change_records());
-    case pb::Operation::kExpireClient:  // only the leader knows that a lease has run out
-      return false;
-    default:
-      return IsOfClients(operation);
+    case Callers::kFront:
+      return is_front_end;
+    case Callers::kChecked:
+      return IsPartOfRestart(operation) ||
+             (is_front_end ? IsFrontEndsWork(operation) : IsDataNodesWork(node, operation));
+    case Callers::kControl:
+      break;
   }
+  return false;
 }
 
 // A node registers its host once. It cannot move itself later to escape that host's revocation.
@@ -127,6 +119,7 @@ bool RegistersOwnLocation(const tls::Identity& node, const pb::SegmentRequest& r
 }
 
 bool FrontEndMayRead(const std::string& key) {
+  if (key.starts_with(home_directory_keys::AllUserGroups())) return true;
   static const auto* const kPrefixes = new std::array{
       efs_keys::Addresses(),         efs_keys::AllMountTargets(), efs_keys::AllFileSystems(),
       efs_keys::AllSecurityGroups(), efs_keys::AllAccessPoints(), efs_keys::KmsKeys(),
@@ -156,14 +149,12 @@ std::string ValueForFrontEnd(const pb::RecordsResult::Record& record) {
 
 bool MayRun(const tls::Identity& caller, const pb::SegmentRequest& request) {
   if (RegistersOwnLocation(caller, request)) return true;
-  if (caller.role == Role::kFrontend)
-    return std::ranges::all_of(request.operations(), IsFrontEndsWork);
-  if (caller.role != Role::kDataNode) return true;
-  // Slots belong to clients: with one it could hear the answers that were meant for them.
-  if (request.has_slot()) return false;
-  return std::all_of(
-      request.operations().begin(), request.operations().end(),
-      [&](const pb::Operation& operation) { return IsDataNodesWork(caller, operation); });
+  if (caller.role != Role::kFrontend && caller.role != Role::kDataNode) return true;
+  // Slots belong to clients: with one a data node could hear the answers that were meant for them.
+  if (caller.role == Role::kDataNode && request.has_slot()) return false;
+  return std::ranges::all_of(request.operations(), [&](const pb::Operation& operation) {
+    return MayRunOperation(caller, operation);
+  });
 }
 
 void HideSecrets(Role caller, pb::SegmentResponse* response) {

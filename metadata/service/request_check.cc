@@ -6,7 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "common/front_ends.h"
 #include "common/limits.h"
+#include "common/user_groups.h"
 #include "metadata/contract/client_id.h"
+#include "metadata/contract/operation_properties.h"
 #include "metadata/contract/replay_slots.h"
 #include "metadata/contract/stateid.h"
 #include "metadata/ops/operation.h"
@@ -39,32 +41,19 @@ constexpr uint64_t kTooMuch = kLittleBytes + 1;
 // Bytes that an operation may answer with, where that says how long it takes; kTooMuch where it is
 // not known.
 uint64_t BytesToRead(const pb::Operation& operation) {
-  switch (operation.kind_case()) {
-    case pb::Operation::kPutFile:
-    case pb::Operation::kPutRoot:
-    case pb::Operation::kSaveFile:
-    case pb::Operation::kRestoreFile:
-    case pb::Operation::kGetFile:
-    case pb::Operation::kLookup:
-    case pb::Operation::kLookupParent:
-    case pb::Operation::kGetAttr:
-    case pb::Operation::kAccess:
-    case pb::Operation::kReadLink:
-    case pb::Operation::kGetXattr:
-    case pb::Operation::kGetSession:
-    case pb::Operation::kCheckClient:
-    case pb::Operation::kListRecalls:
-    case pb::Operation::kFindLeg:
-    case pb::Operation::kCheckOpen:
-    case pb::Operation::kWatchLeases:
+  using Answer = OperationProperties::Answer;
+  switch (PropertiesOf(operation).answer) {
+    case Answer::kSmall:
       return 0;
-    case pb::Operation::kReadDir:
+    case Answer::kPage:
       return operation.read_dir().max_bytes();
-    case pb::Operation::kReadPlan:
+    case Answer::kPlan:
       return operation.read_plan().count();
-    default:
-      return kTooMuch;
+    case Answer::kScan:
+    case Answer::kLong:
+      break;
   }
+  return kTooMuch;
 }
 
 // Such a stateid stands for no open, so it is checked against everybody's share reservations.
@@ -80,35 +69,12 @@ bool OnlyFinds(const pb::Open& open) {
 }
 
 bool LooksAtLapsed(const pb::Operation& operation) {
-  switch (operation.kind_case()) {
-    case pb::Operation::kOpen:
-    case pb::Operation::kLock:
-    case pb::Operation::kLockTest:
-    case pb::Operation::kPollLock:
-    case pb::Operation::kExchangeId:
-    case pb::Operation::kSetClientId:
-    // They may find delegations in their way.
-    case pb::Operation::kBeginTransfer:
-    case pb::Operation::kRemove:
-    case pb::Operation::kRename:
-    case pb::Operation::kLink:
-    case pb::Operation::kSetAttr:
-    case pb::Operation::kSetXattr:
-    case pb::Operation::kRemoveXattr:
-    case pb::Operation::kAllocate:
-    case pb::Operation::kDeallocate:
-    case pb::Operation::kCopyRange:
-    case pb::Operation::kCloneRange:
-      return true;
-    case pb::Operation::kWriteCommit:
-      return StandsForNoOpen(operation.write_commit().stateid());
-    case pb::Operation::kReadPlan:
-      return StandsForNoOpen(operation.read_plan().stateid());
-    case pb::Operation::kSeek:
-      return StandsForNoOpen(operation.seek().stateid());
-    default:
-      return false;
-  }
+  using Lapsed = OperationProperties::Lapsed;
+  const Lapsed lapsed = PropertiesOf(operation).lapsed;
+  if (lapsed != Lapsed::kIfAnon) return lapsed == Lapsed::kMinds;
+  if (operation.has_write_commit()) return StandsForNoOpen(operation.write_commit().stateid());
+  if (operation.has_read_plan()) return StandsForNoOpen(operation.read_plan().stateid());
+  return StandsForNoOpen(operation.seek().stateid());
 }
 
 }  // namespace
@@ -138,8 +104,7 @@ bool IsSmallRead(const pb::SegmentRequest& request) {
 
 bool MayBeShortRead(const pb::SegmentRequest& request) {
   return std::ranges::all_of(request.operations(), [](const pb::Operation& operation) {
-    return operation.has_read_dir() || operation.has_read_plan() || operation.has_seek() ||
-           operation.has_list_xattrs() || AboutFrontEnds(operation) || BytesToRead(operation) == 0;
+    return PropertiesOf(operation).answer != OperationProperties::Answer::kLong;
   });
 }
 
@@ -167,7 +132,7 @@ absl::Status CheckRequest(const pb::SegmentRequest& request, size_t bytes) {
       request.first_operation_index() > kMaxOperations) {
     return absl::InvalidArgumentError(absl::StrCat("an operation batch of ", count, " operations"));
   }
-  if (request.credentials().gids_size() > static_cast<int>(kMaxGroups)) {
+  if (request.credentials().gids_size() > static_cast<int>(kMaxCredentialGroups)) {
     return absl::InvalidArgumentError("too many groups in the credentials");
   }
   const uint32_t slots = IsReplayKey(request.slot()) ? kReplaySlots : kMaxSlots;
