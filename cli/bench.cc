@@ -13,6 +13,7 @@
 #include "cli/daemon/shutdown.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
+#include "common/limits.h"
 
 namespace openefs::cli {
 namespace {
@@ -235,6 +236,10 @@ void AddBenchCommand(CLI::App& app, int* exit_code) {
   bench->add_option("--path", command->run.path, "Directory on the server to work in");
   bench->add_option("--uid", command->run.fleet.uid, "User (AUTH_SYS)")->capture_default_str();
   bench->add_option("--gid", command->run.fleet.gid, "Group (AUTH_SYS)")->capture_default_str();
+  bench->add_option("--groups", command->run.fleet.groups, "Up to 16 further groups (AUTH_SYS)")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->expected(1, static_cast<int>(kMaxGroups));
   AddLoadOptions(*bench, command.get());
   AddWorkloadOptions(*bench, command.get());
   AddReportOptions(*bench, command.get());

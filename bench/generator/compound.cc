@@ -305,13 +305,15 @@ std::string EncodeCallHeader(uint32_t xid, std::string_view credentials, const R
   return TakeBytes(writer);
 }
 
-std::string AuthSys(uint32_t uid, uint32_t gid, std::string_view machine) {
+std::string AuthSys(uint32_t uid, uint32_t gid, std::string_view machine,
+                    const std::vector<uint32_t>& groups) {
   xdr::Writer body;
   body.U32(0);  // stamp
   body.Opaque(machine.substr(0, rpc::kMaxMachineNameBytes));
   body.U32(uid);
   body.U32(gid);
-  body.U32(0);  // no further groups
+  body.U32(static_cast<uint32_t>(groups.size()));
+  for (const uint32_t group : groups) body.U32(group);
   xdr::Writer writer;
   writer.U32(rpc::kAuthSys);
   writer.Opaque(TakeBytes(body));

@@ -127,7 +127,8 @@ std::string EncodeCallHeader(uint32_t xid, std::string_view credentials, const R
                              const SequenceHeader* sequence);
 
 // opaque_auth of AUTH_SYS (RFC 5531 appendix A) with an empty verifier behind it.
-std::string AuthSys(uint32_t uid, uint32_t gid, std::string_view machine);
+std::string AuthSys(uint32_t uid, uint32_t gid, std::string_view machine,
+                    const std::vector<uint32_t>& groups = {});
 
 // The results of one COMPOUND, read in order. Reading what is not there makes it malformed, which
 // one asks once at the end: Status().

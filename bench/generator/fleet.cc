@@ -59,7 +59,7 @@ Fleet::Fleet(FleetOptions options, const Window* window, size_t step_kinds)
         std::make_unique<Connection>(loops_[i % threads].get(), options_.servers, i));
   }
   SessionOptions session;
-  session.credentials = AuthSys(options_.uid, options_.gid, "openefs-bench");
+  session.credentials = AuthSys(options_.uid, options_.gid, "openefs-bench", options_.groups);
   session.slots = options_.slots;
   session.max_io_bytes = options_.max_io_bytes;
   session.patience_ns = options_.patience_ms * 1'000'000;

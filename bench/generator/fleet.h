@@ -27,6 +27,7 @@ struct FleetOptions {
   uint32_t max_io_bytes = 1u << 20;
   uint32_t uid = 0;
   uint32_t gid = 0;
+  std::vector<uint32_t> groups;  // supplementary
   int64_t patience_ms = 60'000;
 };
 

@@ -1,0 +1,284 @@
+#!/usr/bin/env python3
+"""Uploaded user groups and default quotas: commands, what clients get, and what copies carry.
+
+usage: home_directories_test.py OPENEFS_BINARY
+"""
+
+import json
+import pathlib
+import re
+import unittest
+
+import launcher
+from nfs_client import ACCESS, ANONYMOUS, DQUOT, OK, Client, opaque, putfh, status_of, text, u32
+from waiting import wait_for
+
+ANN, BOB = 1001, 1002
+SENT = range(2000, 2016)  # the 16 groups that a request carries
+PROJECT, SECRET = 2016, 2017
+MAX_IO = ("--max-io", "--shards", "4")
+OTHER_ACCOUNT = ("--account", "111122223333")
+PASSWD = f"root:x:0:0::/root:/bin/sh\nann:x:{ANN}:2000:Ann,,,:/home/ann:/bin/sh\nbob:x:{BOB}:2000::/home/bob:/bin/sh\n"
+
+
+def groups(gids, members="ann,bob,root"):
+    return "".join(f"g{gid}:x:{gid}:{members}\n" for gid in gids)
+
+
+class User(Client):
+    def become(self, uid, gids=SENT):
+        self.credentials = u32(1) + opaque(u32(0, 0, uid, uid, len(gids), *gids)) + u32(0, 0)
+        return self
+
+    def chown(self, file, uid, gid):
+        self.call(putfh(file), u32(34) + ANONYMOUS + u32(2, 0, 3 << 4) + opaque(text(str(uid)) + text(str(gid))))
+
+
+class Case(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.dev = launcher.Dev()
+        cls.addClassCleanup(cls.dev.stop)
+
+    def command(self, *words):
+        done = self.dev.run(*words)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
+
+    def assert_refused(self, why, *words):
+        done = self.dev.run(*words)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertRegex(done.stderr, why)
+
+    def create(self, *options):
+        return re.search(r"fs-\w+", self.command("fs", "create", "--no-mount-targets", *options))[0]
+
+    def mount(self, fs, *options):
+        address = re.search(r"(\S+):/ ", self.command("mount-target", "create", fs, *options))[1]
+        return self.enterContext(User((address, self.dev.nfs_port)))
+
+    def upload(self, group, *options, passwd=PASSWD):
+        """The words of the command."""
+        words = ["user-groups", "set", *options]
+        for name, content in ("passwd", passwd), ("group", group):
+            path = pathlib.Path(self.dev.directory, name)
+            path.write_bytes(content if isinstance(content, bytes) else content.encode())
+            words += ["--" + name, str(path)]
+        return words
+
+
+class UserGroups(Case):
+    def setUp(self):
+        self.command(*self.upload(groups([0, *SENT, PROJECT]), "--force"))
+
+    def table(self, *options):
+        return {user["Uid"]: user["Gids"] for user in json.loads(self.command("user-groups", "list", "--json", *options))}
+
+    def share(self, client):
+        """For each of three groups, a file that only its members may read."""
+        files = {gid: client.put(client.mount(), str(gid), b"x", 0o040) for gid in (0, PROJECT, SECRET)}
+        for gid, file in files.items():
+            client.chown(file, 9, gid)
+        return files
+
+    def await_read(self, client, file, status):
+        wait_for(lambda: status_of(client.read, file) == status, f"reading gives {status}")
+
+    def test_who_gets_which_groups(self):
+        fs = self.create()
+        client = self.mount(fs)
+        files = self.share(client)
+        self.assertEqual(status_of(client.become(ANN).read, files[PROJECT]), ACCESS)
+        self.command("fs", "update", fs, "--user-groups", "on")
+        self.await_read(client, files[PROJECT], OK)
+        self.assertRegex(self.command("fs", "describe", fs), r"groups  on; 2 users, uploaded 20")
+        self.assertEqual(status_of(client.read, files[0]), ACCESS)
+        self.assertEqual(status_of(client.become(ANN, SENT[:15]).read, files[PROJECT]), ACCESS, "it has dropped groups")
+        self.assertEqual(status_of(client.become(1003).read, files[PROJECT]), ACCESS)
+        self.assertEqual(status_of(client.become(ANN, [*SENT[:15], SECRET]).read, files[SECRET]), OK, "claimed groups stay")
+
+        # Front-ends follow the records in order, so the removal shows that they have the other account's table too.
+        self.command(*self.upload(groups([*SENT, PROJECT, SECRET]), *OTHER_ACCOUNT))
+        self.assertEqual(self.command(*self.upload(groups(SENT) + groups([PROJECT], "bob"))),
+                         "1 user in more than 16 groups: 0 added, 0 changed, 1 removed\n")
+        self.await_read(client.become(ANN), files[PROJECT], ACCESS)
+        self.assertEqual([status_of(client.become(BOB).read, files[gid]) for gid in (PROJECT, SECRET)], [OK, ACCESS])
+
+        self.dev.restart(lambda: None)
+        address = json.loads(self.command("mount-target", "list", fs, "--json"))[0]["IpAddress"]
+        client = self.enterContext(User((address, self.dev.nfs_port))).become(BOB)
+        self.assertEqual(status_of(client.read, files[PROJECT]), OK, "the first request after a start")
+        self.command("fs", "update", fs, "--user-groups", "off")
+        self.await_read(client, files[PROJECT], ACCESS)
+
+    def test_squashed_root_and_fixed_user_get_nothing(self):
+        nobody = "nobody:x:65534:65534::/:/bin/false\n"
+        self.command(*self.upload(groups([*SENT, PROJECT], "ann,bob,root,nobody"), passwd=PASSWD + nobody))
+        fs = self.create("--user-groups", "on")
+        client = self.mount(fs)
+        file = self.share(client)[PROJECT]
+        point = self.command("access-point", "create", fs, "--user", ",".join(map(str, [ANN, ANN, *SENT]))).strip()
+        fixed = self.mount(fs, "--access-point", point).become(ANN)
+        self.await_read(client.become(65534), file, OK)
+        self.assertEqual(status_of(fixed.read, fixed.mount(str(PROJECT))), ACCESS)
+        self.command("fs", "update", fs, "--root-squash")
+        self.await_read(client.become(0), file, ACCESS)
+        self.assertEqual(status_of(client.become(ANN).read, file), OK)
+
+    def test_ordinary_files_work(self):
+        passwd = "\ufeff# people\r\n" + PASSWD.replace("\n", "\r\n") + "ann:x:7:7::/:\n\nalias:x:1002:3000::/:\nDOM\\é x:*:5:5::/:\n+::::::"
+        group = groups(SENT, "ann, bob,,DOM\\é x,stranger") + "empty:x:9:\nlatin-1:x:2016:ann\nagain:x:2016:ann,alias"
+        done = self.dev.run(*self.upload(group.encode().replace(b"latin", b"\xe4"), passwd=passwd))
+        self.assertEqual(done.stdout, "3 users in more than 16 groups: 1 added, 1 changed, 0 removed\n", done.stderr)
+        self.assertIn("lacks 1 user with many groups, such as stranger", done.stderr)
+        self.assertEqual(self.table(), {5: [5, *SENT], ANN: [*SENT, PROJECT], BOB: [*SENT, PROJECT, 3000]})
+        self.assertEqual(self.table("--user", "5"), {5: [5, *SENT]})
+
+    def test_many_users_take_several_pages(self):
+        names = [f"u{number}" for number in range(250)]
+        passwd = PASSWD + "".join(f"{name}:x:{5000 + number}:7::/:\n" for number, name in enumerate(names))
+        words = self.upload(groups([*SENT, PROJECT], ",".join(["ann", "bob", *names])), "--json", passwd=passwd)
+        self.assertEqual(json.loads(self.command(*words)), {"NumberOfUsers": 252, "Added": 250, "Changed": 0, "Removed": 0})
+        self.assertEqual(json.loads(self.command(*words)), {"NumberOfUsers": 252, "Added": 0, "Changed": 0, "Removed": 0})
+        self.assertEqual(list(self.table()), [ANN, BOB, *range(5000, 5250)])
+        self.command("fsck")
+
+    def test_bad_tables_change_nothing(self):
+        before, good = self.table(), groups([*SENT, SECRET])
+        crowd = "".join(f"u{uid}:x:{uid}:1::/:\n" for uid in range(1, 100_002))
+        for why, group, passwd in (
+                ("group, line 18: expected name:password:gid:members", good + "cut:x", PASSWD),
+                ("group, line 18: 'staff' is not a numeric gid", good + "g:x:staff:", PASSWD),
+                ("passwd, line 4: '4294967296' is not a numeric uid", good, PASSWD + "big:x:4294967296:1::/:"),
+                ("passwd, line 1: expected name:password:uid", PASSWD, good),
+                ("group has no entries", "", PASSWD),
+                ("group, line 1025: user 'ann' is in more than 1024 groups", groups(range(2000, 3030)), PASSWD),
+                ("group, line 16: the table is full", groups(SENT, ",".join(re.findall(r"u\d+", crowd))), crowd),
+                ("would remove 24 of 34 memberships.*--force", groups(SENT[:5]), PASSWD),
+                ("would remove 34 of 34 memberships.*--force", good, PASSWD.split()[0])):
+            self.assert_refused(why, *self.upload(group, passwd=passwd))
+        self.assert_refused("--passwd: no file /dev/fd/63; sudo", "user-groups", "set", "--passwd", "/dev/fd/63", "--group", "/etc/group")
+        self.assertEqual(self.table(), before)
+        self.command(*self.upload(groups(SENT[:5]), "--force"))
+        self.assertEqual(self.table(), {})
+
+
+class DefaultQuotas(Case):
+    def quota(self, verb, fs, *words):
+        return self.command("quota", verb, fs, *words)
+
+    def await_limits(self, fs, wanted):
+        """`wanted` has the limit on files of each directory or user."""
+        found = {}
+
+        def look():
+            found.clear()
+            found.update({each.get("Directory", each["QuotaId"]): each["State"] == "ACTIVE" and each.get("MaxFiles")
+                          for each in json.loads(self.quota("list", fs, "--json"))})
+            return found == wanted
+        try:
+            wait_for(look, "the limits are there", launcher.PATIENCE_S)
+        finally:
+            self.assertEqual(found, wanted)
+
+    def homes(self, *options):
+        fs = self.create(*options)
+        client = self.mount(fs)
+        users = client.mkdir(client.mount(), "users")
+        client.put(users, "not-a-home", b"")
+        client.put(client.mkdir(users, "ann"), "old", b"x")
+        return fs, client, users
+
+    def test_defaults_and_exceptions(self):
+        for options in (), MAX_IO:
+            with self.subTest(options):
+                fs, client, users = self.homes(*options)
+                self.assertRegex(self.quota("set", fs, "--each-in", "users/", "--files", "2"), r"each in /users +- +none +- +2 +default")
+                bob = client.mkdir(users, "bob")
+                self.await_limits(fs, {"/users/ann": 2, "/users/bob": 2})
+                self.assertEqual(status_of(client.mkdir, client.lookup(users, "ann"), "more"), DQUOT)
+                self.assertRegex(self.quota("list", fs, "--fullest", "1"), r"SET BY\n/users/ann .* default of /users\n$")
+                self.assert_refused("default quota of '/users' defines", "quota", "delete", fs, "--path", "/users/bob")
+
+                self.quota("set", fs, "--path", "/users/bob", "--files", "none")
+                for name in "abc":
+                    client.put(bob, name, b"x")
+                self.quota("set", fs, "--each-in", "/users", "--files", "3")
+                self.await_limits(fs, {"/users/ann": 3, "/users/bob": None})
+                self.quota("delete", fs, "--path", "/users/bob")
+                self.assertRegex(self.quota("list", fs, "--fullest", "1"), r"/users/bob .* 4 +3 ")
+
+                client.rename(users, "ann", client.mount(), "left")
+                client.mkdir(users, "cy")
+                self.await_limits(fs, {"/users/bob": 3, "/users/cy": 3})
+                self.quota("set", fs, "--path", "/users/cy", "--files", "7")
+                self.quota("delete", fs, "--each-in", "/users")
+                self.await_limits(fs, {"/users/cy": 7})
+        self.command("fsck")
+
+    def test_by_owner(self):
+        fs, client, users = self.homes()
+        self.quota("set", fs, "--each-in", "/users", "--files", "2")
+        self.await_limits(fs, {"/users/ann": 2})
+        self.quota("set", fs, "--each-in", "/users", "--by-owner")
+        self.await_limits(fs, {})
+        client.chown(client.lookup(users, "ann"), ANN, ANN)  # which does not change /users
+        self.await_limits(fs, {f"user-{ANN}": 2})
+        self.quota("set", fs, "--user", str(ANN), "--files", "none")
+        self.await_limits(fs, {f"user-{ANN}": None})
+        self.quota("delete", fs, "--user", str(ANN))
+        self.await_limits(fs, {f"user-{ANN}": 2})
+
+    def test_a_renamed_parent_lifts_no_limit_and_status_says_so(self):
+        fs, client, _ = self.homes()
+        self.quota("set", fs, "--each-in", "/users", "--files", "2")
+        self.await_limits(fs, {"/users/ann": 2})
+        client.rename(client.mount(), "users", client.mount(), "former")
+        advice = f"{fs} has a default quota for /users, but no such directory."
+        wait_for(lambda: advice in self.dev.run("cluster", "status", "--json").stdout, advice)
+        self.await_limits(fs, {"/former/ann": 2})
+        self.assertEqual(json.loads(self.quota("list", fs, "--defaults", "--json")), [{"Directory": "/users", "ByOwner": False, "MaxFiles": 2}])
+        self.quota("delete", fs, "--each-in", "/users")
+        self.await_limits(fs, {})
+        self.assertNotIn(advice, self.dev.run("cluster", "status", "--json").stdout)
+
+    def test_refusals(self):
+        fs, client, users = self.homes()
+        for why, words in (("no directory '/missing'", "set --each-in /missing --bytes 1G"), ("needs a limit", "set --each-in / --bytes none"),
+                           ("no directory", "set --each-in /users/not-a-home --bytes 1G"), ("requires --each-in", "set --by-owner --bytes 1G"),
+                           ("at most 255 bytes", f"set --each-in /{'a' * 255} --bytes 1G"), ("no default quota", "delete --each-in /users")):
+            self.assert_refused(why, "quota", *words.split(), fs)
+        for number in range(8):
+            client.mkdir(users, str(number))
+            self.quota("set", fs, "--each-in", f"/users/{number}", "--files", "1")
+        self.assert_refused("at most 8 default quotas", "quota", "set", fs, "--each-in", "/users", "--files", "1")
+
+    def test_restores_copies_and_replicas(self):
+        fs, client, users = self.homes("--user-groups", "on")
+        self.command("snapshot", "create", fs, "unlimited")
+        self.quota("set", fs, "--each-in", "/users", "--files", "2")
+        self.await_limits(fs, {"/users/ann": 2})
+        point = json.loads(self.command("backup", "create", fs, "--json"))["RecoveryPointArn"]
+        restored = json.loads(self.command("backup", "restore", point, "--json"))["CreatedResourceArn"].split("/")[-1]
+        clone = self.create("--from", fs)
+        replica = json.loads(self.command("replication", "create", fs, "--json"))["Destinations"][0]["FileSystemId"]
+        self.command("replication", "sync", fs)
+        self.assert_refused("follows its source", "quota", "delete", replica, "--each-in", "/users")
+        self.assert_refused("follows its source", "fs", "update", replica, "--user-groups", "off")
+        self.command("replication", "delete", fs)
+        for copy in restored, clone, replica:
+            self.assertIn("groups  on, but none were uploaded to this cluster", self.command("fs", "describe", copy))
+            other = self.mount(copy)
+            other.mkdir(other.mount("users"), "bob")
+        for copy in restored, clone, replica:
+            self.await_limits(copy, {"/users/ann": 2, "/users/bob": 2})
+
+        client.remove(client.lookup(users, "ann"), "old")
+        client.remove(users, "ann")
+        self.await_limits(fs, {})
+        self.command("snapshot", "restore", fs, "unlimited")
+        self.await_limits(fs, {"/users/ann": 2})
+
+
+if __name__ == "__main__":
+    launcher.run_tests()
