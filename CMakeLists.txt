@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
 include(Compiler)
-project(openefs VERSION 0.2.0 LANGUAGES C CXX)
+project(openefs VERSION 0.3.0 LANGUAGES C CXX)
 
 include(Toolchain)
 include(Dependencies)
