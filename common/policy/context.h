@@ -18,6 +18,7 @@ inline constexpr char kTagKeysKey[] = "aws:tagkeys";
 inline constexpr char kEncryptedKey[] = "elasticfilesystem:encrypted";
 inline constexpr char kEfsCreateActionKey[] = "elasticfilesystem:createaction";
 inline constexpr char kEc2CreateActionKey[] = "ec2:createaction";
+inline constexpr char kPassedToServiceKey[] = "iam:passedtoservice";
 
 inline void AddRequestTag(const std::string& key, const std::string& value, Context* context) {
   context->emplace(kRequestTagPrefix + absl::AsciiStrToLower(key), value);

@@ -146,6 +146,8 @@ class Cluster(dev.Dev):
 
 
 class DualStack(unittest.TestCase):
+    maxDiff = None
+
     @classmethod
     def setUpClass(cls):
         # At the wildcard, every IPv4 client arrives with a mapped address.

@@ -13,7 +13,7 @@
 #include "control/api/efs/replication.h"
 #include "control/replication/consent.h"
 #include "control/replication/peer_client.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
