@@ -8,6 +8,7 @@
 #include "control/quotas/default_quota_rules.h"
 #include "control/quotas/quota_tags.h"
 #include "control/records/draft.h"
+#include "control/records/restore_directory.h"
 #include "control/records/test_scale.h"
 #include "proto/efs_keys.h"
 #include "proto/home_directory_keys.h"
@@ -29,12 +30,18 @@ struct HomeQuota {
 };
 using HomeQuotas = std::map<std::pair<int, uint64_t>, HomeQuota>;  // by kind and number
 
+// It holds all homes, so one user's limit would stop the restore. A user cannot pose as one.
+bool IsRestoreDirectory(const DefaultQuotaRule& rule, const HomeListing::Home& home) {
+  return rule.path() == "/" && home.owner == 0 && home.name.starts_with(kRestoreDirectoryPrefix);
+}
+
 void AddHomeQuotas(const DefaultQuotaRule& rule, const HomeListing& listing, HomeQuotas& wanted) {
   const std::string source = SourceOfRule(rule);
   const std::string prefix = rule.path() == "/" ? "/" : rule.path() + "/";
   for (const HomeListing::Home& home : listing.homes) {
     // A home is often root's until it is handed over, and a quota would stop root everywhere.
     if (rule.by_owner() && home.owner == 0) continue;
+    if (IsRestoreDirectory(rule, home)) continue;
     const pb::QuotaId id = rule.by_owner() ? MakeQuotaId(pb::QuotaId::USER, home.owner)
                                            : MakeQuotaId(pb::QuotaId::DIRECTORY, home.inode);
     HomeQuota& quota = wanted[{id.kind(), id.number()}];

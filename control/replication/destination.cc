@@ -11,6 +11,7 @@
 #include "common/limits.h"
 #include "common/text.h"
 #include "common/violations.h"
+#include "control/quotas/default_quota_rules.h"
 #include "control/records/test_scale.h"
 #include "control/records/typed_records.h"
 #include "control/replication/configuration.h"
@@ -170,6 +171,8 @@ class DestinationStep {
     if (!response.ok()) return response.status();
     auto offer = ParseSyncOffer(*response);
     if (!offer.ok()) return offer;
+    if (!AreValidDefaultQuotas(offer->home_settings().default_quotas()))
+      return absl::InvalidArgumentError("The peer sent malformed default quotas.");
     // A peer must not make clients see a snapshot of its choice.
     if (offer->snapshot().id() == content.identity ||
         std::ranges::count(own, offer->snapshot().id(), &pb::EfsSnapshot::id) > 0 ||
@@ -214,7 +217,6 @@ class DestinationStep {
     if (!base.ok()) return base.status();
     const auto transfer = NewTransferNumber();
     if (!transfer.ok()) return transfer.status();
-    OPENEFS_RETURN_IF_ERROR(InheritOfferedHomeSettings(records_, replication_, *offer));
     return Update([&](Draft& draft) {
       InheritOfferedAccess(draft, replication_, *offer);
       mutable_state().set_sequence(state().sequence() + 1);
@@ -226,6 +228,8 @@ class DestinationStep {
       sync.set_snapshot_ms(start_ms_ - offer->age_ms());
       sync.set_base(base->number());
       *sync.mutable_base_lost() = base->lost();
+      sync.clear_home_settings();
+      if (offer->has_home_settings()) *sync.mutable_home_settings() = offer->home_settings();
       replication_.mutable_status()->set_syncing(true);
       auto& progress = *replication_.mutable_status()->mutable_progress();
       progress.Clear();
@@ -388,6 +392,7 @@ class DestinationStep {
   void StoreCommit(Draft& draft, uint64_t now_ms) {
     if (LastSyncMs(replication_) == 0) ReopenKeyChange(draft, owner_.id());  // it may be a failback
     const auto& sync = state().sync();
+    if (sync.has_home_settings()) InheritHomeSettings(draft, replication_, sync.home_settings());
     const bool is_partial = lost_files_.count() != 0;
     *replication_.mutable_status()->mutable_lost() = lost_files_;
     replication_.mutable_status()->set_partial_ms(is_partial ? sync.snapshot_ms() : 0);

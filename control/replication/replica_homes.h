@@ -1,17 +1,15 @@
 // Each sync carries the source's default quotas, and whether it uses user groups.
 #pragma once
 
-#include "absl/status/status.h"
-#include "metadata/client/record_store.h"
+#include "control/records/draft.h"
 #include "proto/replication.pb.h"
 
 namespace openefs::control {
 
 pb::HomeSettings HomeSettingsOf(const pb::EfsFileSystem& file_system);
 
-// Changes nothing if the source runs release 373c7fd2 or an earlier one. Blocks.
-absl::Status InheritOfferedHomeSettings(metadata::RecordStore& records,
-                                        const pb::EfsReplication& replication,
-                                        const pb::SyncOffer& offer);
+// When a sync is complete, so that a destination that gets its old files back keeps its settings.
+void InheritHomeSettings(Draft& draft, const pb::EfsReplication& replication,
+                         const pb::HomeSettings& offered);
 
 }  // namespace openefs::control

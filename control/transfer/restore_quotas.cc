@@ -25,7 +25,11 @@ struct QuotaDirectory {
   std::optional<uint32_t> generation;  // without a value: there is no such directory
   pb::QuotaRecord quota;
 
-  bool IsLimited() const { return generation.has_value() && AnyPositive(quota.limit()); }
+  // Also one without a limit, which exempts the directory from a default.
+  bool HasQuota() const {
+    return generation.has_value() && quota.version() != 0 &&
+           quota.state() != pb::QuotaRecord::DELETING;
+  }
 };
 
 absl::StatusOr<QuotaDirectory> ReadQuotaDirectory(PathFinder& snapshot, InodeId id,
@@ -70,10 +74,10 @@ class QuotaRestorer {
                              ReadQuotaDirectory(target_, id.number(), row.value()));
     if (before.generation == after.generation) return absl::OkStatus();
     if (before.quota.version() != 0) OPENEFS_RETURN_IF_ERROR(admin_.Delete(id));
-    if (before.IsLimited()) {
+    if (before.HasQuota()) {
       OPENEFS_RETURN_IF_ERROR(ReportQuota(safety_, id.number(), restore_.mutable_deleted_quotas()));
     }
-    if (!after.IsLimited()) return absl::OkStatus();
+    if (!after.HasQuota()) return absl::OkStatus();
     OPENEFS_RETURN_IF_ERROR(admin_.Put(id, after.quota.limit(), after.quota.source()));
     return ReportQuota(target_, id.number(), restore_.mutable_restored_quotas());
   }

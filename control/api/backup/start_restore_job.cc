@@ -17,6 +17,7 @@
 #include "control/api/protocol/fresh_id.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
+#include "control/records/restore_directory.h"
 #include "control/transfer/restore.h"
 
 namespace openefs::control::backup {
@@ -24,7 +25,8 @@ namespace {
 
 std::string RestoreDirectoryOf(const pb::BackupJob& job) {
   const absl::Time time = absl::FromUnixMillis(static_cast<int64_t>(job.created_ms()));
-  return absl::FormatTime("aws-backup-restore_%Y-%m-%dT%H-%M-%SZ_", time, absl::UTCTimeZone()) +
+  return kRestoreDirectoryPrefix +
+         absl::FormatTime("%Y-%m-%dT%H-%M-%SZ_", time, absl::UTCTimeZone()) +
          job.id().substr(job.id().rfind('-') + 1);
 }
 

@@ -6,7 +6,6 @@
 
 #include "common/user_groups.h"
 #include "control/quotas/default_quota_rules.h"
-#include "control/replication/replica_homes.h"
 #include "control/status/health_checks.h"
 #include "proto/home_directory_keys.h"
 #include "tests/control/snapshots/api_world.h"
@@ -162,27 +161,12 @@ TEST_CASE("the table of user groups refuses root, repetitions and more than its 
   CHECK(world.Ok("DescribeUserGroups", {}).at("Users").as_array() == OneUser(8, {1, 2}));
 }
 
-TEST_CASE("a replica takes valid home settings, and keeps its own if the source sends none") {
+TEST_CASE("the directory of a restore from a backup is no home") {
   HomesWorld world;
-  pb::EfsFileSystem replica = world.Record(world.id);
-  replica.set_replication_destination(true);
-  const std::string key = efs_keys::FileSystem(replica.account(), replica.id());
-  REQUIRE(
-      world.records.Change(metadata::RecordChange().Put(key, replica.SerializeAsString())).ok());
-  pb::EfsReplication replication;
-  replication.set_account(replica.account());
-  replication.set_file_system(replica.id());
-  pb::SyncOffer offer;
-  CHECK(InheritOfferedHomeSettings(world.records, replication, offer).ok());
-  *offer.mutable_home_settings() = HomeSettingsOf(replica);
-  offer.mutable_home_settings()->mutable_default_quotas()->mutable_rules(0)->set_max_bytes(-1);
-  CHECK(absl::IsInvalidArgument(InheritOfferedHomeSettings(world.records, replication, offer)));
-  CHECK(world.Record(world.id).SerializeAsString() == replica.SerializeAsString());
-
-  offer.mutable_home_settings()->clear_default_quotas();
-  CHECK(InheritOfferedHomeSettings(world.records, replication, offer).ok());
-  CHECK(world.Record(world.id).has_default_quotas());
-  CHECK(world.Record(world.id).default_quotas().rules().empty());
+  world.AddHome("aws-backup-restore_2027-01-04T18-00-00Z_0123");
+  DefaultQuotaKeeper keeper(world.Record(world.id));
+  CHECK(keeper.Apply(world.context, world.Quotas()).value());
+  CHECK(world.Quotas().size() == 1);
 }
 
 }  // namespace openefs::control::api_world

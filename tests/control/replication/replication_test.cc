@@ -202,6 +202,49 @@ TEST_CASE("a failover undoes a partial sync, wherever it dies", "[replica]") {
   }
 }
 
+TEST_CASE("a destination gets the source's default quotas only with its files", "[replica]") {
+  ReplicaWorld world;
+  world.Sync();
+  world.FailOver();
+  world.Ok("PutDefaultQuota",
+           {{"FileSystemId", world.source}, {"Directory", "/a"}, {"MaxFiles", 100}});
+  world.Reverse();
+  world.Change();
+  const bool is_complete = GENERATE(false, true);
+  is_complete ? world.Sync() : world.SyncPartly();
+  world.FailOver();
+  CHECK(world.Record(world.replica).default_quotas().rules().empty() == is_complete);
+}
+
+TEST_CASE("a replica takes valid home settings, and keeps its own if the source sends none",
+          "[replica]") {
+  ReplicaWorld world;
+  world.Ok("PutDefaultQuota",
+           {{"FileSystemId", world.source}, {"Directory", "/a"}, {"MaxFiles", 100}});
+  world.Sync();
+  const std::string synced = world.Record(world.replica).SerializeAsString();
+  const auto step_with = [&](const std::function<void(pb::SyncOffer&)>& change) {
+    world.link = [&](const pb::PeerRequest& request, absl::StatusOr<std::string>& response) {
+      pb::SyncOffer offer;
+      if (!request.has_begin_sync() || !offer.ParseFromString(response.value())) return;
+      change(offer);
+      response = offer.SerializeAsString();
+    };
+    world.Change();
+    return world.Step();
+  };
+  CHECK(step_with([](pb::SyncOffer& offer) { offer.clear_home_settings(); }).ok());
+  CHECK(absl::IsInvalidArgument(step_with([](pb::SyncOffer& offer) {
+    offer.mutable_home_settings()->mutable_default_quotas()->mutable_rules(0)->set_max_bytes(-1);
+  })));
+  CHECK(world.Record(world.replica).SerializeAsString() == synced);
+  CHECK(world.Record(world.replica).default_quotas().rules_size() == 1);
+
+  CHECK(step_with([](pb::SyncOffer& offer) { offer.mutable_home_settings()->Clear(); }).ok());
+  CHECK(world.Record(world.replica).has_default_quotas());
+  CHECK(world.Record(world.replica).default_quotas().rules().empty());
+}
+
 TEST_CASE("a step that outlasts a failover changes nothing", "[replica]") {
   ReplicaWorld world;
   world.Sync();
