@@ -33,6 +33,7 @@ absl::StatusOr<uint32_t> ParseNumericId(absl::string_view text, const char* what
 }
 
 absl::Status ForEachEntryOf(const NamedText& file, absl::string_view form,
+                            std::vector<std::string>& commented_out,
                             absl::FunctionRef<absl::Status(const EntryFields&)> take) {
   const size_t field_count = std::ranges::count(form, ':') + 1;
   size_t number = 0;
@@ -40,10 +41,14 @@ absl::Status ForEachEntryOf(const NamedText& file, absl::string_view form,
   for (absl::string_view line : absl::StrSplit(file.text, '\n')) {
     ++number;
     line = absl::StripAsciiWhitespace(line);
-    // Lines with + or - tell the C library to ask NIS.
-    if (line.empty() || line[0] == '#' || line[0] == '+' || line[0] == '-') continue;
-    has_entries = true;
     const EntryFields fields = absl::StrSplit(line, ':');
+    const bool is_entry = fields.size() == field_count && ParseNumericId(fields[2], "id").ok();
+    if (is_entry && line[0] == '#')
+      commented_out.push_back(absl::StrCat(file.name, ", line ", number));
+    if (line.empty() || line[0] == '#') continue;
+    // Such a line without an id tells the C library to ask NIS.
+    if (!is_entry && (line[0] == '+' || line[0] == '-')) continue;
+    has_entries = true;
     const absl::Status taken = fields.size() == field_count && !fields[0].empty()
                                    ? take(fields)
                                    : absl::InvalidArgumentError(absl::StrCat("expected ", form));
@@ -113,11 +118,16 @@ class MembershipReader {
 
 absl::StatusOr<Memberships> ParseMemberships(const NamedText& passwd, const NamedText& group) {
   MembershipReader reader;
-  OPENEFS_RETURN_IF_ERROR(ForEachEntryOf(
-      passwd, kPasswdForm, [&](const EntryFields& fields) { return reader.TakeUser(fields); }));
-  OPENEFS_RETURN_IF_ERROR(ForEachEntryOf(
-      group, kGroupForm, [&](const EntryFields& fields) { return reader.TakeGroup(fields); }));
-  return std::move(reader).Finish();
+  std::vector<std::string> commented_out;
+  OPENEFS_RETURN_IF_ERROR(
+      ForEachEntryOf(passwd, kPasswdForm, commented_out,
+                     [&](const EntryFields& fields) { return reader.TakeUser(fields); }));
+  OPENEFS_RETURN_IF_ERROR(
+      ForEachEntryOf(group, kGroupForm, commented_out,
+                     [&](const EntryFields& fields) { return reader.TakeGroup(fields); }));
+  Memberships read = std::move(reader).Finish();
+  read.commented_out = std::move(commented_out);
+  return read;
 }
 
 }  // namespace openefs::cli

@@ -22,6 +22,8 @@ struct Memberships {
   GroupsOfUsers users;  // all but root, with the groups that `id -G` would print
   // Names that would need the table, but are missing from passwd.
   std::vector<std::string> unknown_names;
+  // Where entries begin with #. They do not count, but a directory service may have such names.
+  std::vector<std::string> commented_out;
 };
 
 // INVALID_ARGUMENT names the line that is malformed, or that exceeds a limit of the table.

@@ -23,6 +23,8 @@ namespace {
 
 // Room for the largest table with names of 50 bytes.
 constexpr size_t kMaxGetentBytes = size_t{256} << 20;
+// In a smaller table, one or two users who leave would stop every later upload.
+constexpr size_t kMinGuardedUsers = 5;
 
 struct SetUserGroupsOptions : EfsOptions {
   std::string passwd;
@@ -59,6 +61,7 @@ absl::StatusOr<GroupsOfUsers> ReadUploadedGroups(EfsCalls& calls) {
 
 // A directory service that fails may answer in part, and `getent` then still succeeds.
 absl::Status RefuseLargeLoss(const GroupsOfUsers& stored, const GroupsOfUsers& users) {
+  if (stored.size() < kMinGuardedUsers) return absl::OkStatus();
   size_t total = 0;
   size_t kept = 0;
   for (const auto& [uid, gids] : stored) {
@@ -128,6 +131,10 @@ absl::Status RunUserGroupsSet(EfsCalls& calls, const SetUserGroupsOptions& optio
                              control::Counted(read.unknown_names.size(), "user"),
                              " with many groups, such as ", read.unknown_names.front(),
                              ". Does the directory service list all users?"));
+  }
+  if (!read.commented_out.empty()) {
+    PrintNotice(absl::StrCat("warning: ", read.commented_out.front(),
+                             ": an entry that begins with # is a comment, and does not count"));
   }
   OPENEFS_ASSIGN_OR_RETURN(const GroupsOfUsers stored, ReadUploadedGroups(calls));
   if (!options.force) OPENEFS_RETURN_IF_ERROR(RefuseLargeLoss(stored, read.users));

@@ -153,14 +153,27 @@ class UserGroups(Case):
                 ("passwd, line 1: expected name:password:uid", PASSWD, good),
                 ("group has no entries", "", PASSWD),
                 ("group, line 1025: user 'ann' is in more than 1024 groups", groups(range(2000, 3030)), PASSWD),
-                ("group, line 16: the table is full", groups(SENT, ",".join(re.findall(r"u\d+", crowd))), crowd),
-                ("would remove 24 of 34 memberships.*--force", groups(SENT[:5]), PASSWD),
-                ("would remove 34 of 34 memberships.*--force", good, PASSWD.split()[0])):
+                ("group, line 16: the table is full", groups(SENT, ",".join(re.findall(r"u\d+", crowd))), crowd)):
             self.assert_refused(why, *self.upload(group, passwd=passwd))
         self.assert_refused("--passwd: no file /dev/fd/63; sudo", "user-groups", "set", "--passwd", "/dev/fd/63", "--group", "/etc/group")
         self.assertEqual(self.table(), before)
+
+    def test_a_large_loss_needs_force_unless_the_table_is_small(self):
+        self.command(*self.upload(groups(SENT[:5])))
+        self.assertEqual(self.table(), {})
+        passwd, members = "".join(f"u{uid}:x:{uid}:2000::/:\n" for uid in range(1, 6)), "u1,u2,u3,u4,u5"
+        whole = groups([*SENT, PROJECT], members)
+        self.command(*self.upload(whole, passwd=passwd))
+        self.assert_refused("would remove 60 of 85 memberships.*--force", *self.upload(groups(SENT[:5], members), passwd=passwd))
+        self.assert_refused("would remove 85 of 85 memberships.*--force", *self.upload(whole))
+        self.assertEqual(len(self.table()), 5)
         self.command(*self.upload(groups(SENT[:5]), "--force"))
         self.assertEqual(self.table(), {})
+
+    def test_names_that_look_like_comments_or_nis_entries(self):
+        done = self.dev.run(*self.upload(groups(SENT) + "#Sales:*:2030:ann\n-ops:*:2031:ann\n+nis:::\n# a: b: c: d\n"))
+        self.assertRegex(done.stderr, "group, line 17: an entry that begins with # is a comment")
+        self.assertEqual(self.table(), {ANN: [*SENT, 2031]})
 
 
 class DefaultQuotas(Case):
@@ -278,6 +291,19 @@ class DefaultQuotas(Case):
         self.await_limits(fs, {})
         self.command("snapshot", "restore", fs, "unlimited")
         self.await_limits(fs, {"/users/ann": 2})
+
+    def test_a_restored_home_is_still_exempt(self):
+        fs, client, users = self.homes()
+        client.mkdir(users, "bob")
+        self.quota("set", fs, "--each-in", "/users", "--files", "2")
+        self.quota("set", fs, "--path", "/users/bob", "--files", "none")
+        self.await_limits(fs, {"/users/ann": 2, "/users/bob": None})
+        self.command("snapshot", "create", fs, "whole")
+        client.remove(users, "bob")
+        self.await_limits(fs, {"/users/ann": 2})
+        self.command("snapshot", "restore", fs, "whole")
+        client.mkdir(users, "cy")
+        self.await_limits(fs, {"/users/ann": 2, "/users/bob": None, "/users/cy": 2})
 
 
 if __name__ == "__main__":
