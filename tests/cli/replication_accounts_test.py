@@ -23,10 +23,10 @@ from peers import Site
 PRODUCTION, RECOVERY = "111122223333", "444455556666"
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/users/replication.md"
 SECTION = PAGE.read_text().split("\n## To another account\n")[1].split("\n## ")[0].replace("\\\n", " ")
-CONSENT, PEER_POLICY = re.findall(r"```json\n(.*?)```", SECTION, re.S)
+CONSENT, FOR_CLIENTS, PEER_POLICY = re.findall(r"```json\n(.*?)```", SECTION, re.S)
 MANUAL_ID = "fs-0fedcba9876543210"
 FILE_BYTES = 128 << 10
-ROFS = 30
+ACCESS, ROFS = 13, 30
 
 # Debian 12's boto3 and `aws` are older than these members of the API. botocore merges them into its model.
 TEXT = {"shape": "Description"}
@@ -48,7 +48,7 @@ class Tenant:
         self.keys = dict(re.findall(r"(AWS_\w*KEY\w*)=(\S+)", self.command("access", "create", "owner-of-" + name)))
         self.efs = site.client("efs", aws_access_key_id=self.keys["AWS_ACCESS_KEY_ID"],
                                aws_secret_access_key=self.keys["AWS_SECRET_ACCESS_KEY"])
-        made = self.efs.create_file_system(Encrypted=True, Tags=[{"Key": "Name", "Value": name}])
+        made = self.efs.create_file_system(Encrypted=True, Tags=[{"Key": "Name", "Value": name}, {"Key": "openefs:root-mode", "Value": "1777"}])
         self.id, self.arn = made["FileSystemId"], made["FileSystemArn"]
         dev.wait(lambda: self.efs.describe_file_systems(FileSystemId=self.id)["FileSystems"][0]["LifeCycleState"] == "available")
         subnet = site.client("ec2").describe_subnets()["Subnets"][0]["SubnetId"]
@@ -64,8 +64,12 @@ class Tenant:
         assert done.returncode == 0, done.stderr
         return json.loads(done.stdout)
 
-    def admit(self, other):
-        self.efs.put_file_system_policy(FileSystemId=self.id, Policy=CONSENT.replace(PRODUCTION, other.account))
+    def admit(self, other, without=None):
+        policy = json.loads(CONSENT.replace(PRODUCTION, other.account))
+        if without:
+            policy["Statement"][0]["Action"].remove("elasticfilesystem:" + without)
+        policy["Statement"].append(json.loads(FOR_CLIENTS))
+        self.efs.put_file_system_policy(FileSystemId=self.id, Policy=json.dumps(policy))
 
     def replicate(self, arn):
         return self.efs.create_replication_configuration(SourceFileSystemId=self.id, Destinations=[{"FileSystemId": arn, "RoleArn": self.role}])
@@ -76,6 +80,14 @@ class Tenant:
     def has_none(self):
         return all(self.id not in (each["SourceFileSystemId"], each["Destinations"][0]["FileSystemId"])
                    for each in self.efs.describe_replication_configurations()["Replications"])
+
+    def admits_plain_clients(self):
+        try:
+            with nfs.mount(self.address, self.site.nfs_port):
+                return True
+        except AssertionError as refusal:
+            assert refusal.args == (ACCESS,), refusal
+            return False
 
     def write(self, name, status=nfs.OK):
         with nfs.mount(self.address, self.site.nfs_port) as client:
@@ -109,7 +121,7 @@ class Accounts(unittest.TestCase):
         return answer
 
     def withdraw_and_restore_consent(self, source, replica):
-        replica.efs.delete_file_system_policy(FileSystemId=replica.id)
+        replica.admit(source, without="ReplicationWrite")
         source.write(b"later")
         refused = source.site.run("replication", "sync", source.id, "--account", source.account)
         self.assertIn("does not allow elasticfilesystem:ReplicationWrite", refused.stderr)
@@ -131,6 +143,9 @@ class Accounts(unittest.TestCase):
             program, *words = shlex.split(line.replace(MANUAL_ID, replica.id), comments=True)
             said += self.east.command(*words) if program == "openefs" else json.dumps(replica.aws(*words))
         self.assertIn(f"{source.id} replicates to {replica.id}", said)
+        self.assertFalse(replica.admits_plain_clients())
+        replica.admit(source)
+        dev.wait(replica.admits_plain_clients)
         replica.check(b"first")
         replica.write(b"refused", ROFS)
         described, = replica.aws("efs", "describe-replication-configurations", "--file-system-id", source.arn)["Replications"]
