@@ -8,6 +8,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/functional/any_invocable.h"
+#include "absl/strings/str_cat.h"
 #include "common/check.h"
 #include "common/mutex.h"
 #include "common/shards.h"
@@ -165,11 +166,14 @@ class LeaseCacheImpl final : public LeaseCache,
     const std::string& question = pending.segment->question;
     const pb::Credentials& credentials = pending.request->credentials();
     const auto length = static_cast<uint32_t>(question.size());
-    std::string key;
-    key.reserve(sizeof(length) + length + credentials.ByteSizeLong());
-    key.append(reinterpret_cast<const char*>(&length), sizeof(length)).append(question);
-    credentials.AppendToString(&key);
-    return key;
+    const auto& gids = credentials.gids();
+    const uint32_t head[] = {length, credentials.uid(), credentials.gid(),
+                             static_cast<uint32_t>(gids.size())};
+    // Unlike varints, raw gids cost next to nothing for a user in hundreds of groups.
+    const absl::string_view groups(reinterpret_cast<const char*>(gids.data()),
+                                   gids.size() * sizeof(uint32_t));
+    return absl::StrCat(absl::string_view(reinterpret_cast<const char*>(head), sizeof(head)),
+                        question, groups, credentials.root_path());
   }
 
   FileSystem* Find(FileSystemId fs_id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {

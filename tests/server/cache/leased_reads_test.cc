@@ -126,6 +126,7 @@ TEST_CASE("leases: a result from before a change is not served under the next le
 TEST_CASE("leases: each user gets the answers for that user, also after chmod") {
   WarmWorld world;
   world.MustRun({PutFile(world.file), Parsed("set_attr { change { uid: 7 gid: 8 mode: 0640 } }")});
+  REQUIRE(pb::Credentials::descriptor()->field_count() == 4);  // KeyOf names each of them
   const auto bytes_for = [&](uint32_t uid, std::vector<uint32_t> gids) {
     world.reader.credentials.set_uid(uid);
     world.reader.credentials.set_gid(uid);
