@@ -8,6 +8,7 @@ import os
 import pathlib
 import random
 import re
+import subprocess
 import sys
 import tempfile
 
@@ -75,6 +76,10 @@ class FromAnotherServer(ImportCase):
 
 
 class FromS3(ImportCase):
+    @classmethod
+    def setUpClass(cls):
+        subprocess.run([kit.ROOT / "tests/tools/get", "seaweedfs"], stdout=subprocess.DEVNULL)  # a test has no way out of its network
+
     def fill_bucket(self):
         self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         server = s3_servers.SeaweedFs(self, address=lab.NET + ".0.1")
@@ -87,9 +92,7 @@ class FromS3(ImportCase):
                 return s3.create_bucket(Bucket="photos")
             except ClientError:  # the server is still starting
                 return None
-        kit.step("SeaweedFS listens")
         kit.wait_for(create, "the bucket")
-        kit.step("the bucket exists")
         sizes = {f"2026/{month}/{number}.jpg": 300 * number for month in range(1, 5) for number in range(25)}
         for name, size in (sizes | {"film é.mp4": 20 << 20, ".snapshot/hidden": 4}).items():
             data = random.Random(name).randbytes(size)
@@ -97,7 +100,6 @@ class FromS3(ImportCase):
             path = self.scratch / "expected" / name
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(data)
-        kit.step("the bucket is filled")
         return server
 
     def test_rclone(self):
@@ -107,7 +109,7 @@ class FromS3(ImportCase):
         (self.scratch / "rclone.conf").write_text(config.replace("https://s3.example.com", server.endpoint))
         copy, give, check = blocks(PAGE, "From S3")
         advice = sections(PAGE)["From S3"].split("| Symptom |")[1]
-        exclude, trust = (re.search(f"`({flag} .*?)`", advice)[1].replace("FILE", server.certificate) for flag in ("--exclude", "--ca-cert"))
+        exclude, trust = (re.search(f"({flag} .*?)`", advice)[1].replace("FILE", server.certificate) for flag in ("--exclude", "--ca-cert"))
         once = "--retries 1 --low-level-retries 1"
         said = self.on_client(
             new, f"cd {self.scratch}", "export AWS_ACCESS_KEY_ID=reader AWS_SECRET_ACCESS_KEY=secret AWS_EC2_METADATA_DISABLED=true",
