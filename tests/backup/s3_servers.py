@@ -47,9 +47,9 @@ rgw max listing results = 2
 
 
 class Server:
-    def __init__(self, case, address="127.0.0.1", tls=True):
+    def __init__(self, case, address="127.0.0.1", tls=True, port=None):
         self.tls = tls
-        self.case, self.directory, self.address, self.port = case, case.scratch, address, dev.free_port()
+        self.case, self.directory, self.address, self.port = case, case.scratch, address, port or dev.free_port()
         self.endpoint, self.certificate = f"{'https' if tls else 'http'}://{address}:{self.port}", str(self.directory / "certificate")
         self.tool("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=s3 -keyout tls-key -out certificate "
                   f"-addext subjectAltName=IP:{address},DNS:backups.s3.localhost")

@@ -13,10 +13,10 @@ import subprocess
 import tempfile
 
 from clock import shifted_clock
-from shared import FEATURE_VERSIONS, FIRST, FOURTH, HERE, SECOND, THIRD, logged_violations, wait_for
+from shared import FEATURE_VERSIONS, FIFTH, FIRST, FOURTH, HERE, SECOND, THIRD, logged_violations, wait_for
 
 # Stores hold the addresses of their nodes, so each release has a range of its own.
-NETWORKS = {FIRST: "127.9", SECOND: "127.10", THIRD: "127.11", FOURTH: "127.12"}
+NETWORKS = {FIRST: "127.9", SECOND: "127.10", THIRD: "127.11", FOURTH: "127.12", FIFTH: "127.14"}
 NFS_PORT, API_PORT = 12049, 12999
 ROLES = ("metadata", "datanode", "frontend", "control")
 METADATA = [f"metadata-{n}" for n in (1, 2, 3)]

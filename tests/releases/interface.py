@@ -5,7 +5,7 @@ import re
 
 from nfs_client import Client
 from cluster import NFS_PORT, NODES
-from shared import FIRST, FOURTH, THIRD, is_from
+from shared import FIFTH, FIRST, FOURTH, THIRD, is_from
 
 JSON_TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", int: "number", float: "number"}
 
@@ -56,6 +56,8 @@ def changes(cluster):
         lines |= protection_changes(cluster)
     if is_from(cluster.release, FOURTH):
         lines |= administration(cluster)
+    if is_from(cluster.release, FIFTH):
+        lines |= additions(cluster)
     return lines | answer(cluster, "mount-target create", "new", "--access-point", point)
 
 
@@ -86,6 +88,15 @@ def administration(cluster):
     lines |= answers(cluster, "backup ls", "sharded", "/logged") | answers(cluster, "backup find", "sharded", "s*")
     lines |= answer(cluster, "security-group members", "default", "--set", "127.0.0.0/8")
     return lines | answer(cluster, "cluster maintenance check", "--all", "--wait", "60")
+
+
+def additions(cluster):
+    """Of release 0.3.0, on what settings.py has recorded."""
+    lines = answer(cluster, "quota set", "homes", "--each-in", "/users", "--files", 2, "--bytes", "1G")
+    for call in "quota list homes", "user-groups list", "mount-target list dual", "fs describe homes":
+        noun, verb, *arguments = call.split()
+        lines |= answer(cluster, f"{noun} {verb}", *arguments)
+    return lines
 
 
 def metrics(cluster, node):

@@ -6,18 +6,23 @@
 | registered | Opened by the second front-end alone, registered later, and then removed. It is still open |
 | held-N     | Leased by the second front-end, which has a claim on a client                              |
 | local      | The same, and open in that front-end alone                                                 |
+
+From release 0.3.0 on, front-ends open nothing alone. `ReadLeases` makes the same files by that release's rules.
 """
 
+import json
 import time
 
 from nfs_client import STALE, Client, status_of
 from cluster import NFS_PORT, role_of
 from protection import assert_same, connect, tree_at
-from shared import wait_for
+from shared import FIFTH, is_from, wait_for
 
 TURNS = range(4)
+READS = 20  # a front-end asks for a lease only after several reads
 PUBLISHED_S = 0.3  # a front-end publishes its metrics four times a second
 EVENTS = 'openefs_nfs_lease_events_total{event="%s"}'
+CACHED_READS = 'openefs_nfs_lease_reads_total{source="cache"}'
 
 
 def content(name):
@@ -140,3 +145,57 @@ class Leases:
         client = connect(self.address)
         for handle in self.mount["kept"], self.mount["registered"]["handle"]:
             assert_same(status_of(client.read, bytes.fromhex(handle)), STALE, "a read of a removed file")
+
+
+class ReadLeases(Leases):
+    """The remover of "kept" was evicted, "registered" has an ordinary open, and the others are only leased."""
+
+    def lease(self, *names):
+        client = connect(self.address)
+        files = [client.put(client.mount(), name, content(name)) for name in names]
+
+        def are_cached():
+            before = self.cached_reads()
+            for file in files * READS:
+                client.read(file)
+            time.sleep(PUBLISHED_S)
+            return self.cached_reads() - before >= len(files) * (READS - 1)
+        wait_for(are_cached, "the front-end answers from its cache")
+        return client
+
+    def cached_reads(self):
+        return self.cluster.metric("frontend-1", CACHED_READS)
+
+    def holdings(self):
+        return json.loads(self.cluster.admin("fs", "locks", self.mount["id"], "--json"))["Locks"]
+
+    def open_and_remove(self, client, name):
+        file, stateid = client.put(client.mount(), name, content(name)), client.open_for_reading(client.mount(), name)
+        client.remove(client.mount(), name)
+        return file, stateid
+
+    def record_expired_holder(self):
+        client, before = self.lease(*(f"lost-{turn}" for turn in TURNS)), expiries(self.cluster)
+        self.mount["kept"] = self.open_and_remove(client, "kept")[0].hex()
+        holder, = {each["Client"]["ClientId"] for each in self.holdings()}
+        self.cluster.admin("fs", "evict", self.mount["id"], holder)
+        self.cluster.kill("frontend-1")
+        await_expiry(self.cluster, before)
+        self.cluster.start("frontend-1")
+
+    def record_live_holder(self):
+        client = connect(self.address)
+        file, stateid = self.open_and_remove(client, "registered")
+        self.mount["registered"] = {"handle": file.hex(), "stateid": stateid.hex(), "session": client.session.hex(),
+                                    "sequence": client.sequence}
+        self.lease(*(f"held-{turn}" for turn in TURNS), "local")
+        self.mount["tree"] = tree_at(self.address)
+
+    def assert_recorded(self):
+        await_expiry(self.cluster, 0)
+        self.check_registered_open()
+        assert_same(sorted(each["Type"] for each in self.holdings()), ["KEPT", "OPEN"], "what holds the removed files")
+
+
+def leases_of(cluster):
+    return ReadLeases if is_from(cluster.release, FIFTH) else Leases

@@ -1,13 +1,13 @@
 """What `cluster init --hosts 1` makes on a host with two disks, with the files and ports that it chooses."""
 
 from cluster import NFS_PORT, ROLES, Cluster, id_of, role_of
-from shared import FOURTH
+from shared import FIFTH, FOURTH
 
 DISKS = ("disk1", "disk2")
 
 
 class OneHost(Cluster):
-    networks = {FOURTH: "127.13"}
+    networks = {FOURTH: "127.13", FIFTH: "127.15"}
     nodes = ["metadata-1", "datanode-1", "datanode-2", "frontend-1", "control-1"]
     config_directory = "etc"
 
@@ -34,7 +34,7 @@ class OneHost(Cluster):
         self.admin("cluster", "add-subnet", f"az-a={self.network}.101.0/24")
 
     def stores(self):
-        return ["etc", "data", *DISKS]
+        return ["etc", "data", *DISKS, *(path.name for path in self.directory.glob("bucket"))]
 
     def root_key(self):
         return self.directory / "etc" / "root-key"

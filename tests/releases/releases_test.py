@@ -403,11 +403,14 @@ class FourthRelease(ThirdRelease):
         blobs.change(0)
         Leases(self.cluster, manifest["leases"]).check(0)
         audit.check(self.cluster, manifest["audit"], self.assert_contains, "first")
+        self.check_refusals_before_upgrade(manifest)
+        self.cluster.admin("fsck")
+
+    def check_refusals_before_upgrade(self, manifest):
         fs = manifest["mounts"][0]["id"]
         for words in (("user-groups", "set", "--passwd", "/etc/passwd", "--group", "/etc/group"), ("fs", "update", fs, "--user-groups", "on"),
                       ("quota", "set", fs, "--each-in", "/", "--files", 9)):
             self.assert_refused("before `openefs cluster upgrade`", *words, "--config", self.cluster.config("control-1"))
-        self.cluster.admin("fsck")
 
     def check_after_upgrade(self, manifest):
         blobs = Blobs(self.cluster, manifest["blobs"])
@@ -427,9 +430,11 @@ class FourthReleaseOnOneHost(Release):
     release = FOURTH
     kind = OneHost
 
+    def unpack(self):
+        return self.cluster.unpack("host")
+
     def test_host(self):
-        host = self.cluster
-        manifest = host.unpack("host")
+        host, manifest = self.cluster, self.unpack()
         mounts, leases = manifest["mounts"], Leases(host, manifest["leases"])
         seconds_ahead = manifest["killed_at"] - time.time()  # the day of the kept file has only begun
         host.set_clock(seconds_ahead)

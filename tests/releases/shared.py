@@ -6,10 +6,10 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 SOURCE = HERE.parent.parent
-FIRST, SECOND, THIRD, FOURTH = "4417d8a", "dfcfc7c9", "7d5d84a7", "373c7fd2"
-FEATURE_VERSIONS = {FIRST: 1, SECOND: 27, THIRD: 28, FOURTH: 29}
+FIRST, SECOND, THIRD, FOURTH, FIFTH = "4417d8a", "dfcfc7c9", "7d5d84a7", "373c7fd2", "v0.3.0"
+FEATURE_VERSIONS = {FIRST: 1, SECOND: 27, THIRD: 28, FOURTH: 29, FIFTH: 30}
 
-sys.path.append(str(SOURCE / "tests" / "cli"))
+sys.path += [str(SOURCE / "tests" / folder) for folder in ("cli", "backup")]
 logged_violations = importlib.import_module("violations").logged_violations
 wait_for = importlib.import_module("waiting").wait_for
 

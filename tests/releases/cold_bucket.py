@@ -1,0 +1,85 @@
+"""Cold files in an S3 bucket: moved there by one build, read and drained by another. The archive has the objects as files."""
+
+import importlib
+import json
+import pathlib
+import random
+import tempfile
+import unittest
+
+import boto3
+from botocore.exceptions import ClientError
+
+from nfs_client import IO_BYTES
+from clock import DAY_S
+from protection import connect
+from shared import wait_for
+
+s3_servers = importlib.import_module("s3_servers")
+
+AGE_S = 10 * DAY_S
+S3_PORT = 12333  # the cluster stores the endpoint
+COLD_BYTES = 2 * IO_BYTES
+KEY = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "secret"}
+
+
+class ColdBucket:
+    """Serves the bucket during a `with` statement."""
+
+    def __init__(self, cluster):
+        self.cluster, self.files, self.case = cluster, cluster.directory / "bucket", unittest.TestCase()
+
+    def __enter__(self):
+        try:
+            self.serve()
+        except BaseException:
+            self.case.doCleanups()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        self.case.doCleanups()
+
+    def serve(self):
+        self.case.scratch = pathlib.Path(self.case.enterContext(tempfile.TemporaryDirectory()))
+        self.endpoint = s3_servers.SeaweedFs(self.case, self.cluster.server[0], tls=False, port=S3_PORT).endpoint
+        s3 = boto3.resource("s3", endpoint_url=self.endpoint, region_name="us-east-1", **{name.lower(): value for name, value in KEY.items()})
+        self.case.addCleanup(s3.meta.client.close)
+        self.bucket = s3.Bucket("cold")
+
+        def create():
+            try:
+                return self.bucket.create()
+            except ClientError:  # the server is still starting
+                return None
+        wait_for(create, "the bucket exists")
+        for path in self.files.rglob("*"):
+            if path.is_file():
+                self.bucket.put_object(Key=str(path.relative_to(self.files)), Body=path.read_bytes())
+
+    def record(self, seconds_ahead):
+        """Needs a cluster whose clock is AGE_S behind `seconds_ahead`, and sets it to that. Returns the file system's mount."""
+        cluster, chance = self.cluster, random.Random(3)
+        done = cluster.attempt("cluster", "bucket", "set", "s3://cold/prod", "--endpoint", self.endpoint, "--region", "us-east-1",
+                               "--config", cluster.config("control-1"), **KEY)
+        assert done.returncode == 0, done.stderr
+        made, address = cluster.create_file_system("cold", "--ia-after", 7)
+        client = connect(address)
+        files = {name: client.put(client.mount(), name, b"") for name in ("whole", "overwritten", "removed")}
+        for file in files.values():
+            for offset in range(0, COLD_BYTES, IO_BYTES):
+                client.write(file, offset, chance.randbytes(IO_BYTES))
+        cluster.restart(seconds_ahead)
+        wait_for(lambda: self.cold_bytes(made) == len(files) * COLD_BYTES, "the files are cold")
+        assert sum(each.size > COLD_BYTES for each in self.bucket.objects.all()) == len(files), "the files are not in the bucket"
+        client.write(files["overwritten"], 70000, b"patch")
+        client.remove(client.mount(), "removed")
+        return {"id": made, "address": address, "path": "/"}
+
+    def cold_bytes(self, file_system):
+        return json.loads(self.cluster.admin("fs", "describe", file_system, "--json"))["SizeInBytes"].get("ValueInIA")
+
+    def save(self):
+        for each in self.bucket.objects.all():
+            (self.files / each.key).parent.mkdir(parents=True, exist_ok=True)
+            (self.files / each.key).write_bytes(each.get()["Body"].read())

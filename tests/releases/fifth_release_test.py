@@ -1,0 +1,60 @@
+#!/usr/bin/python3
+"""What release 0.3.0 stored, beyond what releases_test.py checks. It runs in a network namespace of its own.
+
+usage: fifth_release_test.py OPENEFS
+"""
+
+import os
+import shutil
+import subprocess
+import sys
+import time
+import unittest
+
+import releases_test
+import settings
+from cold_bucket import ColdBucket
+from shared import FIFTH, SOURCE
+
+
+class FifthRelease(releases_test.FourthRelease):
+    release = FIFTH
+
+    def check_refusals_before_upgrade(self, manifest):
+        """It has these features."""
+
+    def check_before_upgrade(self, manifest):
+        super().check_before_upgrade(manifest)
+        settings.Settings(self.cluster, manifest["settings"]).check("before")
+
+    def check_after_upgrade(self, manifest):
+        super().check_after_upgrade(manifest)
+        settings.Settings(self.cluster, manifest["settings"]).check("after")
+
+
+class FifthReleaseOnOneHost(releases_test.FourthReleaseOnOneHost):
+    release = FIFTH
+
+    def unpack(self):
+        manifest = super().unpack()
+        self.cold = self.enterContext(ColdBucket(self.cluster))
+        return manifest
+
+    def test_its_mirror_replaces_the_metadata_and_its_bucket_is_drained(self):
+        host, manifest = self.cluster, self.unpack()
+        shutil.rmtree(host.directory / "data/metadata")
+        host.run("cluster", "recover", "--config", host.config("metadata-1"), "--yes")
+        host.set_clock(manifest["killed_at"] - time.time())
+        host.start(*host.nodes)
+        self.check_files(manifest["mounts"])
+        host.admin("cluster", "bucket", "drain", "--yes")
+        self.cold.bucket.objects.delete()
+        host.restart()
+        self.check_files(manifest["mounts"])
+
+
+if __name__ == "__main__":
+    subprocess.run([SOURCE / "tests/tools/get", "seaweedfs"], stdout=subprocess.DEVNULL)  # before the network is gone
+    settings.enter_network()
+    releases_test.OPENEFS = os.path.abspath(sys.argv.pop(1))
+    unittest.main()
