@@ -54,3 +54,4 @@ said=$(await 13) || fail "a removed membership stays"
 seventeenth_reads && fail "the client still reads by a removed membership"
 echo "  checked: every front-end refuses a removed membership, $said after the upload"
 openefs fs update "$fs" --user-groups off
+openefs user-groups set --passwd <(echo root:x:0:0::/:) --group <(echo root:x:0:) --force >/dev/null  # later cases expect no table
