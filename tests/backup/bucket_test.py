@@ -152,8 +152,14 @@ class BucketCases:
         self.proxy.state = "down"
         self.assertIn("This downloads", self.cluster.must("cluster", "bucket", "drain", "--yes", "--no-wait"))
         dev.wait(lambda: "MiB left; waiting for" in self.status_text())
-        self.cluster.restart(lambda: setattr(self.proxy, "state", "up"))
-        self.assertIn("All data is on the disks", self.cluster.must("cluster", "bucket", "drain"))
+        self.cluster.restart(lambda: None)
+        with subprocess.Popen([dev.OPENEFS, "cluster", "bucket", "drain", "--data-dir", self.cluster.directory + "/data"],
+                              stdout=subprocess.PIPE, text=True) as following:
+            progress = following.stdout.readline()
+            self.proxy.state = "up"
+            self.assertIn("Draining the bucket", progress)
+            self.assertIn("All data is on the disks", following.stdout.read())
+        self.assertEqual(following.returncode, 0)
         self.proxy.state = "down"
         self.check_files()
         self.assertIsNone(self.status()["bucket"])

@@ -218,7 +218,8 @@ class OneHostTest(Network):
         write_hosts_file({"debian": "127.0.1.1", "six": "fd00::6", "own": host.ip})
         init = ["init", "--az", ZONES[0], "--config-dir", host.path("etc"), "--data-dir", host.path("data")]
         for options, why in [("--address missing.test", "cannot resolve"), ("--address 10.99.0.256", "not usable"),
-                             ("--address host:7001", "without a port"), ("--address 0.0.0.0", "--bind"), ("--address six", "no IPv4"),
+                             ("--address host:7001", "without a port"), ("--address 0.0.0.0", "--bind"),
+                             ("--address six --bind 0.0.0.0", "no IPv4"), ("--address fe80::1", "link-local"),
                              ("--address debian --bind " + host.ip, "/etc/hosts"), ("--address debian --bind debian", "numeric"),
                              ("--address own --subnet az-a=10.99.0.0/28", "for mount targets")]:
             self.assert_refused(host.set_up(*init, *options.split()), why)

@@ -46,7 +46,7 @@ class Exports(single_host.Case):
 
     def test_restrictions(self):
         must = self.host.must
-        for wrong in "127.9.1.0/33", "127.9.1.0/2", "127.9.1", "127.9.1.0/", "", "fd00::/8":
+        for wrong in "127.9.1.0/33", "127.9.1.0/2", "127.9.1", "127.9.1.0/", "", "fd00:1::/6", "fd00::/129":
             self.assertEqual(self.host.run("fs", "create", "web", "--allow", wrong)[0], 1, wrong)
         first, = json.loads(must("fs", "list", "--json"))
         self.assertIn("--first-file-system closed", self.host.run("fs", "update", first["FileSystemId"], "--allow", INSIDE)[2][0])

@@ -168,7 +168,8 @@ class JoinTest(Hosts):
     def check_subnets_are_added(self, first, second):
         ranges = [host.address.rsplit(".", 1)[0] + ".128/25" for host in self.hosts[:3]]
         self.init(first, "--subnet", "az-a=" + ranges[0])
-        for wrong, why in ("az-a=" + ranges[1], "already has"), ("az-b=" + ranges[0], "overlaps"), ("az-b=::1/64", "IPv4"), ("az-b", "ZONE=RANGE"):
+        for wrong, why in (("az-a=" + ranges[1], "already has"), ("az-b=" + ranges[0], "overlaps"), ("az-b=::1/64", "unique local"),
+                           ("az-b", "ZONE=RANGE")):
             self.await_refusal(second, why, "cluster", "add-subnet", wrong)
         self.succeed(second, "cluster", "add-subnet", *map("=".join, zip(ZONES, ranges)))
         key = dict(re.findall(r"(AWS_\w+)=(\S+)", self.succeed(second, "access", "create", "ann")))
@@ -373,9 +374,8 @@ class JoinTest(Hosts):
         self.assert_refused(third.set_up("join", self.token(first, "create", "--roles", "control"), *third.options(ZONES[2])),
                             "`kms:`", third.path("etc/control.yaml"))
 
-    def test_a_host_needs_ipv4_but_its_api_does_not(self):
+    def test_the_api_of_an_ipv4_host_may_listen_on_ipv6(self):
         host = self.hosts[0]
-        self.assert_refused(host.set_up("init", "--az", ZONES[0], "--address", "::1", "--config-dir", host.path("etc")), "IPv4")
         port = free_port()
         try:
             socket.create_server(("::1", 0), family=socket.AF_INET6).close()
