@@ -39,6 +39,7 @@ mkdir -p "$root/run/old"
 cd "$root"
 pivot_root . run/old
 umount -l /run/old
+rm -rf /etc/openefs /var/lib/openefs  # from the overlay alone: the machine may run an openefs of its own
 mount --make-rshared /  # as on a host; credentials of units need it
 hostname "$name"
 echo "$name" >/etc/hostname
