@@ -3,7 +3,6 @@
 import importlib
 import os
 import pathlib
-import subprocess
 import sys
 import unittest
 
@@ -18,7 +17,7 @@ HUB_ADDRESS = "10.77.0.1"
 
 def install_server():
     """The run itself has no route to the outside. Returns the exit status."""
-    return subprocess.call([TESTS / "tools/get", "seaweedfs"], stdout=subprocess.DEVNULL)
+    return s3_servers.install_seaweedfs().returncode
 
 
 def set_bucket(cluster):

@@ -186,6 +186,6 @@ class ThreeHosts(ImportCase, single_host.Case):
 
 if __name__ == "__main__":
     if "OPENEFS_OWN_NAMESPACES" not in os.environ and "OneHost" not in sys.argv:  # which have no route to the outside
-        if code := subprocess.call([TESTS / "tools/get", "seaweedfs"], stdout=subprocess.DEVNULL):
+        if code := s3_servers.install_seaweedfs().returncode:
             sys.exit(code)
     single_host.main()

@@ -46,6 +46,11 @@ rgw max listing results = 2
 """
 
 
+def install_seaweedfs():
+    """Call it before leaving the machine's network. The output is the folder, and the status that of tests/tools/get."""
+    return subprocess.run([pathlib.Path(__file__).resolve().parents[1] / "tools/get", "seaweedfs"], stdout=subprocess.PIPE, text=True)
+
+
 class Server:
     def __init__(self, case, address="127.0.0.1", tls=True, port=None):
         self.tls = tls
@@ -99,7 +104,7 @@ class Radosgw(Server):
 
 class SeaweedFs(Server):
     def prepare(self):
-        got = subprocess.run([pathlib.Path(__file__).resolve().parents[1] / "tools/get", "seaweedfs"], stdout=subprocess.PIPE, text=True)
+        got = install_seaweedfs()
         if got.returncode == dev.SKIPPED:
             self.case.skipTest("install micromamba to have SeaweedFS installed from conda-forge")
         got.check_returncode()

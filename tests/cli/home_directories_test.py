@@ -27,8 +27,7 @@ def groups(gids, members="ann,bob,root"):
 
 class User(Client):
     def become(self, uid, gids=SENT):
-        self.credentials = u32(1) + opaque(u32(0, 0, uid, uid, len(gids), *gids)) + u32(0, 0)
-        return self
+        return super().become(uid, uid, gids)
 
     def chown(self, file, uid, gid):
         self.call(putfh(file), u32(34) + ANONYMOUS + u32(2, 0, 3 << 4) + opaque(text(str(uid)) + text(str(gid))))

@@ -111,7 +111,7 @@ class Unpacked(package_test.HostsCase):
                    "passwd: systemd compat\ngroup: compat systemd\nhosts: files myhostname resolve [!UNAVAIL=return] dns\n")
 
     def check(self, below, trust_store, name_services):
-        lab.run(str(SOURCE / "tests/tools/get"), "seaweedfs", timeout=3600)  # while there is a network
+        s3_servers.install_seaweedfs().check_returncode()
         self.lab = lab.Hosts()
         self.addCleanup(self.lab.close)
         self.scratch = pathlib.Path(self.lab.directory)

@@ -97,6 +97,11 @@ class Session:
     def __exit__(self, *_):
         self.disconnect()
 
+    def become(self, uid, gid, groups=()):
+        """Later requests come from this user."""
+        self.credentials = u32(1) + opaque(u32(0, 0, uid, gid, len(groups), *groups)) + u32(0, 0)
+        return self
+
     def connect(self):
         self.use(socket.create_connection(self.server, self.timeout_s, (self.source, 0) if self.source else None))
 

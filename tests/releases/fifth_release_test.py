@@ -6,7 +6,6 @@ usage: fifth_release_test.py OPENEFS
 
 import os
 import shutil
-import subprocess
 import sys
 import time
 import unittest
@@ -14,7 +13,7 @@ import unittest
 import releases_test
 import settings
 from cold_bucket import ColdBucket
-from shared import FIFTH, SOURCE
+from shared import FIFTH
 
 
 class FifthRelease(releases_test.FourthRelease):
@@ -54,7 +53,6 @@ class FifthReleaseOnOneHost(releases_test.FourthReleaseOnOneHost):
 
 
 if __name__ == "__main__":
-    subprocess.run([SOURCE / "tests/tools/get", "seaweedfs"], stdout=subprocess.DEVNULL)  # before the network is gone
     settings.enter_network()
     releases_test.OPENEFS = os.path.abspath(sys.argv.pop(1))
     unittest.main()

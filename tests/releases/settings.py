@@ -8,13 +8,14 @@ import subprocess
 
 import boto3
 
-from nfs_client import ACCESS, DQUOT, OK, PUTROOTFH, ROFS, Session, opaque, status_of, u32
+from nfs_client import ACCESS, DQUOT, OK, PUTROOTFH, ROFS, Session, status_of
 from cluster import API_PORT, NFS_PORT
 from protection import assert_same, connect, tree_at
 from shared import wait_for
 
 own_network = importlib.import_module("own_network")
 receivers = importlib.import_module("receivers")
+s3_servers = importlib.import_module("s3_servers")
 
 MEMBER, STRANGER = 1001, 1002
 SENT_GROUPS, PROJECT_GROUP = range(2000, 2016), 2016
@@ -29,15 +30,11 @@ CONSENT = {"Statement": [
 
 def enter_network():
     """Starts the program again, where it can have IPv6 addresses."""
+    s3_servers.install_seaweedfs()
     os.environ["no_proxy"] = "*"
     own_network.enter()
     own_network.ip("route add local fd00:14::/32 dev lo")
     subprocess.run(["sysctl", "-q", "net.ipv6.ip_nonlocal_bind=1"], check=True)
-
-
-def become(client, uid, gid, groups):
-    client.credentials = u32(1) + opaque(u32(0, 0, uid, gid, len(groups), *groups)) + u32(0, 0)
-    return client
 
 
 def is_admitted(address, source):
@@ -73,7 +70,7 @@ class Settings:
         passwd.write_text(f"member:x:{MEMBER}:{MEMBER}::/:\n")
         group.write_text("".join(f"g{gid}:x:{gid}:member\n" for gid in (*SENT_GROUPS, PROJECT_GROUP)))
         self.cluster.admin("user-groups", "set", "--passwd", passwd, "--group", group)
-        owner = become(connect(self.mount["address"]), 0, PROJECT_GROUP, ())
+        owner = connect(self.mount["address"]).become(0, PROJECT_GROUP)
         owner.put(owner.mount(), "project", b"plan", 0o640)
 
     def record_default_quota(self):
@@ -116,8 +113,8 @@ class Settings:
     def check_user_groups(self):
         client = connect(self.mount["address"])
         project = client.mount("project")
-        assert_same(status_of(become(client, STRANGER, STRANGER, SENT_GROUPS).read, project), ACCESS, "a stranger's read")
-        assert_same(become(client, MEMBER, MEMBER, SENT_GROUPS).read(project), b"plan", "a read by the 17th group")
+        assert_same(status_of(client.become(STRANGER, STRANGER, SENT_GROUPS).read, project), ACCESS, "a stranger's read")
+        assert_same(client.become(MEMBER, MEMBER, SENT_GROUPS).read(project), b"plan", "a read by the 17th group")
 
     def check_default_quota(self, new_home):
         client = connect(self.mount["address"])

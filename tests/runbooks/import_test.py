@@ -8,7 +8,6 @@ import os
 import pathlib
 import random
 import re
-import subprocess
 import sys
 import tempfile
 
@@ -78,7 +77,7 @@ class FromAnotherServer(ImportCase):
 class FromS3(ImportCase):
     @classmethod
     def setUpClass(cls):
-        subprocess.run([kit.ROOT / "tests/tools/get", "seaweedfs"], stdout=subprocess.DEVNULL)  # a test has no way out of its network
+        s3_servers.install_seaweedfs()
 
     def fill_bucket(self):
         self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))

@@ -146,12 +146,12 @@ def compare(tops, seed, count, only_reads):
 
 def await_status(status, path, addresses):
     sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
-    from nfs_client import Client, opaque, status_of, u32
+    from nfs_client import Client, status_of
     began = time.monotonic()
     for address in addresses:
         with Client((address, 2049)) as client:
             file = client.mount(path)
-            client.credentials = u32(1) + opaque(u32(0, 0, 3017, 3017, 16, *USERS[3017][:16])) + u32(0, 0)
+            client.become(3017, 3017, USERS[3017][:16])
             while status_of(client.read, file) != status:
                 if time.monotonic() - began > 60:
                     sys.exit(f"{address} never answers with status {status}")
