@@ -173,6 +173,8 @@ class UserGroups(Case):
         done = self.dev.run(*self.upload(groups(SENT) + "#Sales:*:2030:ann\n-ops:*:2031:ann\n+nis:::\n# a: b: c: d\n"))
         self.assertRegex(done.stderr, "group, line 17: an entry that begins with # is a comment")
         self.assertEqual(self.table(), {ANN: [*SENT, 2031]})
+        self.command(*self.upload(groups(SENT) + "Sales:*:2030:ann\n-ops:*:2031:ann\n"))  # as the manual advises
+        self.assertEqual(self.table(), {ANN: [*SENT, 2030, 2031]})
 
 
 class DefaultQuotas(Case):
@@ -227,6 +229,18 @@ class DefaultQuotas(Case):
                 self.quota("delete", fs, "--each-in", "/users")
                 self.await_limits(fs, {"/users/cy": 7})
         self.command("fsck")
+
+    def test_the_file_systems_limit_is_a_total_over_homes(self):
+        fs, client, users = self.homes()
+        bob = client.mkdir(users, "bob")
+        self.quota("set", fs, "--each-in", "/users", "--files", "100")
+        self.await_limits(fs, {"/users/ann": 100, "/users/bob": 100})
+        self.quota("set", fs, "--files", "10")
+        ann = client.lookup(users, "ann")
+        self.assertIn(DQUOT, [status_of(client.mkdir, ann, str(number)) for number in range(10)])
+        self.assertEqual(status_of(client.mkdir, bob, "first"), DQUOT)
+        client.remove(ann, "0")
+        self.assertEqual(status_of(client.mkdir, bob, "first"), OK)
 
     def test_by_owner(self):
         fs, client, users = self.homes()
