@@ -29,7 +29,7 @@ command -v npm >/dev/null || lint_packages+=(nodejs npm)
 test_packages+=("${lint_packages[@]}")
 
 # What makes the packages.
-image_packages=(python3 ca-certificates tzdata)
+image_packages=(python3 ca-certificates tzdata git)  # without git, the program does not know its commit
 package_packages=(dpkg-dev rpm "${image_packages[@]}")
 
 usage() {
@@ -244,5 +244,10 @@ case $command in
     tests/lint/lint.py "$@"
     ;;
   clean) rm -rf build ;;
-  *) usage ;;
+  help | -h | --help) usage ;;
+  *)
+    echo "./do: no command '$command'. The commands are:" >&2
+    usage >&2
+    exit 2
+    ;;
 esac

@@ -19,7 +19,10 @@ add_custom_command(OUTPUT ${made}/openefs.1.gz
   COMMAND ${deploy}/package/man-page ${PROJECT_VERSION} ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:openefs> > ${made}/openefs.1
   COMMAND gzip -9nf ${made}/openefs.1
   DEPENDS openefs ${deploy}/package/man-page COMMENT "Writing the manual page" VERBATIM)
-add_custom_target(openefs_package_files DEPENDS openefs_bundled ${made}/openefs.1.gz)
+# The manual's pages are installed beside the changelog, not in a folder docs.
+add_custom_command(OUTPUT ${made}/CHANGELOG.md COMMAND sed "s|](docs/|](|g" ${PROJECT_SOURCE_DIR}/CHANGELOG.md > ${made}/CHANGELOG.md
+  DEPENDS ${PROJECT_SOURCE_DIR}/CHANGELOG.md VERBATIM)
+add_custom_target(openefs_package_files DEPENDS openefs_bundled ${made}/openefs.1.gz ${made}/CHANGELOG.md)
 file(CONFIGURE OUTPUT ${made}/release CONTENT "version=${PROJECT_VERSION}\nmachine=${CMAKE_SYSTEM_PROCESSOR}\n")
 
 install(PROGRAMS $<TARGET_FILE:openefs_bundled> DESTINATION openefs/bin)
@@ -38,7 +41,7 @@ install(PROGRAMS ${deploy}/package/mount.openefs DESTINATION ${usr}/sbin)
 install(FILES ${made}/openefs.1.gz DESTINATION ${usr}/share/man/man1)
 install(FILES ${deploy}/package/completion.bash DESTINATION ${usr}/share/bash-completion/completions RENAME openefs)
 install(FILES ${deploy}/observe/alerts.yml ${deploy}/observe/dashboard.json DESTINATION ${usr}/share/openefs)
-install(FILES ${deploy}/package/copyright ${PROJECT_SOURCE_DIR}/CHANGELOG.md DESTINATION ${usr}/share/doc/openefs)
+install(FILES ${deploy}/package/copyright ${made}/CHANGELOG.md DESTINATION ${usr}/share/doc/openefs)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION ${usr}/share/doc/openefs)
 install(DIRECTORY ${deploy}/config/ DESTINATION ${usr}/share/doc/openefs/examples)
 
