@@ -106,6 +106,30 @@ class S3Cases:
         for key in needed:
             self.assertGreater(self.locked_until(key), before[key])
 
+    def test_a_cluster_that_is_kept_learns_which_points_are_lost(self):
+        self.follow("Protect a bucket")
+        store = ["s3://backups/prod", *self.options]
+        cluster = self.start_cluster()
+        cluster.must("backup", "set-store", *store)
+        cluster.must("fs", "create", "web")
+        kept = cluster.back_up("web")
+        time.sleep(1)  # S3's times have whole seconds
+        intact = datetime.datetime.now(datetime.timezone.utc).isoformat()
+        time.sleep(1)
+        lost = cluster.back_up("web")
+        self.bucket.objects.delete()
+        self.offline("undelete", *store, "--as-of", intact)
+
+        self.follow("Only the S3 key was stolen", cluster=cluster)
+
+        def damaged():
+            return [line.split()[0] for line in cluster.must("backup", "list").splitlines() if "damaged" in line.lower()]
+        self.assertEqual(disaster.dev.wait(damaged), [lost.split(":")[-1]])
+        cluster.must("backup", "delete", lost)
+        verified = self.offline("verify", *store)
+        self.assertEqual(verified.count(": ok"), 2)
+        self.assertIn(kept.split(":")[-1], verified)
+
     def locked_until(self, key):
         return self.bucket.meta.client.get_object_retention(Bucket="backups", Key=key)["Retention"]["RetainUntilDate"]
 
@@ -122,15 +146,17 @@ class S3Cases:
     def follow(self, heading, as_of=None, cluster=None):
         """Runs the commands in a section of the runbook against this server. Returns what openefs prints."""
         section = RUNBOOK.read_text().split(f"## {heading}\n")[1].split("\n## ")[0].replace("\\\n", "")
-        placeholders = {"2026-12-31T05:00:00Z": as_of, "recovery-key": self.key[1]}
+        placeholders = {"2027-01-04T21:46:24Z": as_of, "recovery-key": self.key[1]}
         output = ""
         for line in re.findall(r"^ *((?:aws s3api|openefs backup) .*)", section, re.MULTILINE):
             words = [placeholders.get(word, word) for word in shlex.split(line)]
             if words[0] == "aws":
                 subprocess.run([*words, "--endpoint-url", self.server.endpoint, "--ca-bundle", self.server.certificate],
                                check=True, stdout=subprocess.DEVNULL)
-            elif words[2] == "attach":
+            elif words[2] in ("attach", "set-store"):
                 output += cluster.must(*words[1:], *self.address)
+            elif words[2] in ("verification", "create"):
+                output += cluster.must(*words[1:])
             else:
                 output += self.offline(*words[2:], *self.address)
         return output

@@ -161,7 +161,7 @@ class Backups(ManualCase):
         host.stop()
         self.paste(new, "tar -xf saved.tar -C /")
         self.run_all(new, blocks(INSTALLATION, "One host") + blocks(BACKUPS, "The cluster is lost", names))
-        self.run_all(new, steps(BACKUPS, "The cluster is lost", {"staff": "default"})[3])
+        self.run_all(new, steps(BACKUPS, "The cluster is lost")[3])
         self.in_mount(new, "web", VERIFY)
 
 
