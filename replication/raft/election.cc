@@ -91,7 +91,9 @@ bool Raft::CanCampaign() const { return MayBeElected() && !HasMuchToApply(); }
 
 void Raft::Campaign() {
   if (leads() || !CanCampaign()) return;
-  const bool alone = configuration().Voters() == std::vector<NodeId>{options_.id};
+  // Until this configuration is committed, the leader that made it may hold a lease from here.
+  const bool alone =
+      configuration_committed() && configuration().Voters() == std::vector<NodeId>{options_.id};
   if (alone || !PromisedToLeader()) BecomePreCandidate();
 }
 
