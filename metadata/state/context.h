@@ -85,6 +85,7 @@ struct OperationContext {
   uint64_t claim = 0;  // SegmentRequest.claim
   // Max I/O: the client of a read that has come to this shard without its session; 0: none.
   uint64_t reading_client_id = 0;
+  bool is_leased_read = false;  // a front-end may give the result to any of its clients
 };
 
 }  // namespace openefs::metadata

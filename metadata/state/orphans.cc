@@ -113,6 +113,7 @@ bool FreeAll(OperationContext& context, const std::vector<std::string>& rows, In
 bool IsStaleOrphan(const OperationContext& context, const Inode& inode, OrphanUse use) {
   // The shard that lends an inode has checked it.
   if (inode.record.nlink() > 0 || inode.loan != nullptr || !HidesOrphans(context)) return false;
+  if (context.is_leased_read) return true;  // the front-end asks again, in its client's name
   const uint64_t client = context.client_id != 0 ? context.client_id : context.reading_client_id;
   // Most requests of NFSv4.0 name no client. It opens files by name only.
   if (client == 0 || context.counts_owners) return !FileHasOpens(context.txn, inode.Ref());

@@ -529,6 +529,7 @@ void ReadSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segm
   context.counts_owners = counts_owners;
   context.fs_id = request.fs_id();
   context.claim = request.claim();
+  context.is_leased_read = request.has_leased_read();
   std::optional<ShardVisit> visit;
   if (IsShardVisit(request)) context.visit = &visit.emplace(ShardVisit{request, *response, true});
   if (visit && IsShardedClient(request.host()))

@@ -79,6 +79,25 @@ TEST_CASE("known opens: a removed file outlives the front-end that saw it opened
   world.RequireCleanStore();
 }
 
+TEST_CASE("a leased read that a removal overtakes shows the file only to who has it open") {
+  OpenWorld world;
+  LeaseClient stranger(&world, world.client.via, "stranger");
+  const bool has_it_open = GENERATE(false, true);
+  LeaseClient& reader = has_it_open ? world.client : stranger;
+  reader.Warm({PutFile(world.file), Read({})});
+  world.leader->node.lease = true;  // so its answer counts although the file is no longer leased
+  bool is_removed = false;
+  reader.via->loses = [&](const pb::SegmentRequest& request) {
+    if (request.has_leased_read() && !std::exchange(is_removed, true))
+      REQUIRE(world.other.Last({PutRoot(), Remove("f")}).error() == pb::FS_OK);
+    return false;
+  };
+  CHECK(reader.Last({PutFile(world.file), AttributesOfCurrent()}).error() ==
+        (has_it_open ? pb::FS_OK : pb::FS_STALE));
+  CHECK(is_removed);
+  reader.via->loses = nullptr;
+}
+
 TEST_CASE("a removed file is stale from its last CLOSE on, although no entry has freed it") {
   OpenWorld world;
   REQUIRE(world.other.Last({PutRoot(), Remove("f")}).error() == pb::FS_OK);
