@@ -164,6 +164,8 @@ void Checkers::CheckMessage(const pb::RaftMessage& m) {
   if (m.type() != pb::RaftMessage::APPEND || m.term() < to.core().term()) return;
   for (const pb::RaftEntry& entry : m.entries()) {
     if (entry.index() > committed_.size()) break;
+    // A replica that is still in an earlier term was not counted when the entry was committed.
+    if (m.term() < commit_terms_[entry.index() - 1]) break;
     const uint64_t term = committed_[entry.index() - 1].term;
     // A replica that has not got the committed entry may well take another for a while.
     if (entry.term() != term && to.core().log().Matches(entry.index(), term)) {

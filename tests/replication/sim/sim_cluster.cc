@@ -247,21 +247,11 @@ void SimCluster::Deliver(pb::RaftMessage message) {
   Settle(to);
 }
 
-// A new voter that was elected before it heard of its group's members can give nobody a snapshot.
-// Outside nobody becomes a voter before it has caught up.
-void SimCluster::HandOver(SimNode& node) {
-  for (const auto& other : nodes_) {
-    const bool can = other->id() != node.id() && other->MakeSnapshot().has_value();
-    if (can && node.core().TransferLeadership(other->id())) return;
-  }
-}
-
 void SimCluster::SendSnapshots(SimNode& node) {
   for (const auto& request : std::exchange(node.snapshot_requests, {})) {
     auto snapshot = node.MakeSnapshot();
     if (!snapshot.has_value() || transits_.size() >= kMaxSnapshotsInFlight) {
       node.core().OnSnapshotSent(request.follower, 0);
-      if (calm_) HandOver(node);
       node.Drain(network_);
       continue;
     }

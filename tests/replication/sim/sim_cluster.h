@@ -63,7 +63,6 @@ class SimCluster {
   void DeliverAll();
   bool DeliverSnapshot();
   void SendSnapshots(SimNode& node);
-  void HandOver(SimNode& node);
   void Act(SimNode& node);
   void MaybeTick(SimNode& node);
   void Propose(SimNode& node);

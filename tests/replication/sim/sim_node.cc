@@ -144,6 +144,9 @@ void SimNode::Apply(size_t count) {
 void SimNode::Compact(bool beyond_need) {
   const uint64_t to = beyond_need ? flushed_ : std::min(core_->truncate_below(), flushed_);
   if (to <= core_->log().first_index() || !writes_.empty() || install_.has_value()) return;
+  // Here a node can become a voter, and lead, before it has applied the entry that added it. It
+  // can make no snapshot until then, so it keeps its log. Real voters have caught up as learners.
+  if (!core_->SnapshotAt(flushed_).has_value()) return;
   core_->Compact(to);
   disk_.TruncateBelow(to);
 }
