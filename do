@@ -174,7 +174,7 @@ long_part() {  # PART [CTEST_ARGUMENT...]
       ;;
     defaults)
       build release
-      OPENEFS_TEST_SCALE=production run_tests release defaults -L system -LE guest -j 1 "$@"
+      OPENEFS_TEST_SCALE=production run_tests release defaults -C check -L system -E guest -j 1 "$@"
       ;;
     asan)
       build fuzz  # the preset asan with coverage counters, so that one build serves both parts

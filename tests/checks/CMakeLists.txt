@@ -30,8 +30,13 @@ if(NOT OPENEFS_SANITIZE)
     build fio names cut_off_reader delegations evicted same_name snapshot_restore spread power_failure)
   check_test("guests: cluster" ${small} --target cluster by_name metering leased_open frozen_clock)
 
-  set(damage ${PROJECT_SOURCE_DIR}/tests/damage)
+  # Too slow for CI. The long run has the first at full size, and the others in its part `defaults`.
   set(scaled ${PROJECT_SOURCE_DIR}/tests/harness/scaled)
+  check_test("system: guests on Max I/O" ${scaled} ${small} --target max_io)
+  check_test("system: groups" ${scaled} ${python} ${PROJECT_SOURCE_DIR}/tests/cli/groups_test.py $<TARGET_FILE:openefs> -v)
+  check_test("system: load generator" ${scaled} ${python} ${PROJECT_SOURCE_DIR}/tests/net/bench.py --openefs $<TARGET_FILE:openefs> -v)
+
+  set(damage ${PROJECT_SOURCE_DIR}/tests/damage)
   check_test("damage: flipped bits" env OPENEFS_OFFSETS=1 ${scaled} ${python} ${damage}/flipped_bits_test.py $<TARGET_FILE:openefs> -v)
   check_test("damage: lost and full disks" ${scaled} ${python} ${damage}/disks_test.py $<TARGET_FILE:openefs> -v)
 endif()

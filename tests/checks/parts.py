@@ -28,6 +28,7 @@ def check_tests(name: str, minutes: int, variables: str = "", target: str = "") 
 # Each part finds what those before it have built.
 RELEASE_CHECK = [
     Part("ci", 45, ".ci/run"),
+    check_tests("system", 6, target="openefs"),
     check_tests("simulators", 10, "OPENEFS_FROM={seed}"),
     check_tests("turns", 10, "TURNS_SEED={seed}", "openefs"),
     check_tests("damage", 12, "OPENEFS_SEED={seed}", "openefs"),

@@ -6,8 +6,3 @@ set_tests_properties("net: hostile input" PROPERTIES RUN_SERIAL TRUE
   # AddressSanitizer keeps freed memory, and up to 11 MiB of old stack frames for each thread.
   # The server's memory has to return to what it was.
   ENVIRONMENT "ASAN_OPTIONS=quarantine_size_mb=16:allocator_release_to_os_interval_ms=500:max_uar_stack_size_log=16")
-
-# The load generator, every workload of it, against `openefs dev`.
-if(NOT OPENEFS_SANITIZE)
-  system_test("net: bench" ${cluster_slots} 600 ${python} ${CMAKE_CURRENT_SOURCE_DIR}/bench.py --openefs $<TARGET_FILE:openefs> -v)
-endif()
