@@ -108,11 +108,14 @@ class BucketHistory {
   void TakeImage() {
     image_ = main.site->TakeImage();
     image_hour_ = hour_;
+    image_round_ = main.Report().sweep.round();
   }
 
   // The lost state may be the one to return to, so its objects stay until an operator decides.
+  // That needs a token in the bucket which the image lacks. It may know that of its next round.
   void GoBack(Rollback how) {
-    for (const BlobId id : main.Live()) Keep(id, INT32_MAX);
+    const bool left_token = main.Report().sweep.round() >= image_round_ + 2;
+    for (const BlobId id : main.Live()) Keep(id, left_token ? INT32_MAX : hour_ + kWeekHours);
     main.site->GoBack(image_, how);
     main.Restart();
   }
@@ -186,6 +189,7 @@ class BucketHistory {
   int jumps_ = 0;
   Image image_;
   int image_hour_ = -kWeekHours;
+  uint64_t image_round_ = 0;
   std::map<BlobId, int> kept_until_;
 };
 
