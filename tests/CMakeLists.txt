@@ -175,7 +175,7 @@ long_test("s3: cold data in radosgw" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
   ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_test.py $<TARGET_FILE:openefs> OnRadosgw)
 long_test("s3: a large import on one host" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_import_test.py $<TARGET_FILE:openefs> OneHost)
 long_test("s3: a large import on three hosts" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_import_test.py $<TARGET_FILE:openefs> ThreeHosts)
-foreach(release dfcfc7c9 7d5d84a7 373c7fd2)
+foreach(release dfcfc7c9 7d5d84a7 373c7fd2 9d6fe1e5)
   long_test("upgrade: rolling from ${release}" ${CMAKE_CURRENT_SOURCE_DIR}/releases/rolling_upgrade ${release} $<TARGET_FILE:openefs>)
 endforeach()
 long_test("upgrade: peers on 7d5d84a7" ${CMAKE_CURRENT_SOURCE_DIR}/releases/mixed_peers $<TARGET_FILE:openefs>)

@@ -6,7 +6,7 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 SOURCE = HERE.parent.parent
-FIRST, SECOND, THIRD, FOURTH, FIFTH = "4417d8a", "dfcfc7c9", "7d5d84a7", "373c7fd2", "v0.3.0"
+FIRST, SECOND, THIRD, FOURTH, FIFTH = "4417d8a", "dfcfc7c9", "7d5d84a7", "373c7fd2", "9d6fe1e5"
 FEATURE_VERSIONS = {FIRST: 1, SECOND: 27, THIRD: 28, FOURTH: 29, FIFTH: 30}
 
 sys.path += [str(SOURCE / "tests" / folder) for folder in ("cli", "backup")]
