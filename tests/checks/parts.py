@@ -29,16 +29,16 @@ def check_tests(name: str, minutes: int, variables: str = "", target: str = "") 
 RELEASE_CHECK = [
     Part("ci", 45, ".ci/run"),
     check_tests("system", 6, target="openefs"),
-    check_tests("simulators", 10, "OPENEFS_FROM={seed}"),
+    check_tests("simulators", 8, "OPENEFS_FROM={seed}"),
     check_tests("turns", 10, "TURNS_SEED={seed}", "openefs"),
-    check_tests("damage", 12, "OPENEFS_SEED={seed}", "openefs"),
-    check_tests("guests", 10, target="openefs"),
-    Part("manual", 8, "./do test-long runbooks -R manual_commands"),
-    Part("ageing", 6, "./do test-long ageing --minutes 0 --no-space-checks --seed {seed}"
+    check_tests("damage", 14, "OPENEFS_SEED={seed}", "openefs"),
+    check_tests("guests", 12, target="openefs"),
+    Part("manual", 7, "./do test-long runbooks -R manual_commands"),
+    Part("ageing", 5, "./do test-long ageing --minutes 0 --no-space-checks --seed {seed}"
                       " --faults kill-leader lost-data-disk partial-partition bucket-down"),
-    Part("upgrade", 13, "./do test-long upgrade -R 'rolling from 373c7fd2'"),
-    Part("fuzz", 15, "./do fuzz 30"),
-    Part("asan", 25, "./do test-long asan"),
+    Part("upgrade", 13, "./do test-long upgrade -R 'rolling from 9d6fe1e5'"),
+    Part("fuzz", 25, "./do fuzz 30"),
+    Part("asan", 20, "./do test-long asan"),
 ]
 
 
@@ -56,7 +56,7 @@ def divided(name: str, variables: str, rest_minutes: int, **pieces: tuple[int, s
 
 LONG_RUN = [
     long_part("benches", 15),
-    long_part("upgrade", 40),
+    long_part("upgrade", 55),
     long_part("defaults", 50),
     long_part("hosts", 45),
     *divided("simulators", "OPENEFS_FROM={seed}", 110, cluster=(190, "cluster$|caching front-ends$")),
