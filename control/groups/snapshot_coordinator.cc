@@ -243,10 +243,16 @@ absl::StatusOr<bool> SnapshotCoordinator::Has(uint64_t number, const std::string
   });
 }
 
-absl::StatusOr<bool> SnapshotCoordinator::HasBookmark(uint64_t bookmark) {
-  OPENEFS_ASSIGN_OR_RETURN(const auto results, Ask(0, ShardCount(fs_), FindOperation(0)));
+absl::StatusOr<bool> SnapshotCoordinator::HasOrHad(uint64_t number, const std::string& uuid,
+                                                   uint64_t bookmark) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto results, Ask(0, ShardCount(fs_), FindOperation(number)));
+  const auto is_published = [&](const pb::SnapshotRecord& each) {
+    return each.number() == number && each.uuid() == uuid &&
+           each.state() == pb::SnapshotRecord::PUBLISHED;
+  };
   return std::ranges::all_of(results, [&](const pb::OperationResult& shard) {
-    return std::ranges::count(shard.snapshots().head().bookmarks(), bookmark) > 0;
+    return std::ranges::count(shard.snapshots().head().bookmarks(), bookmark) > 0 ||
+           std::ranges::any_of(shard.snapshots().snapshots(), is_published);
   });
 }
 

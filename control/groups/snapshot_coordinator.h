@@ -37,8 +37,8 @@ class SnapshotCoordinator {
 
   // Whether the first `shards` all have this snapshot, and have not dropped it.
   absl::StatusOr<bool> Has(uint64_t number, const std::string& uuid, uint32_t shards = UINT32_MAX);
-  // Whether all shards have dropped a snapshot with this bookmark.
-  absl::StatusOr<bool> HasBookmark(uint64_t bookmark);
+  // Whether each shard has dropped a snapshot with this bookmark, or still has it under `number`.
+  absl::StatusOr<bool> HasOrHad(uint64_t number, const std::string& uuid, uint64_t bookmark);
   // Of the group of shard 0; 0: below 29.
   absl::StatusOr<uint32_t> FeatureVersion();
   // Shows a hidden snapshot in `.snapshot`. Below feature version 29 it stays hidden.

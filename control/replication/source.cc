@@ -32,7 +32,7 @@ absl::Status UnknownReplication() {
 // A snapshot in the history of the source.
 struct SyncAncestor {
   std::string id;
-  uint64_t number = 0;  // 0: only its bookmark is left
+  uint64_t number = 0;  // 0: it is deleted
 };
 
 class SyncSource {
@@ -181,9 +181,9 @@ class SyncSource {
     const auto own = HoldShared(shared);
     if (own.ok()) return SyncAncestor{shared.id(), own->number()};
     if (!absl::IsNotFound(own.status())) return own.status();
-    OPENEFS_ASSIGN_OR_RETURN(const bool was_dropped, shards_.HasBookmark(SnapshotBookmark(
-                                                         shared.id(), shared.created_ms())));
-    return was_dropped ? SyncAncestor{shared.id()} : SyncAncestor();
+    OPENEFS_ASSIGN_OR_RETURN(const bool was_deleted,
+                             catalog_.WasDeleted(shared.id(), shared.created_ms()));
+    return was_deleted ? SyncAncestor{shared.id()} : SyncAncestor();
   }
 
   absl::Status MakeOffer(const pb::PeerRequest::BeginSync& request, const SyncAncestor& ancestor) {

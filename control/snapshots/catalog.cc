@@ -206,6 +206,18 @@ absl::StatusOr<std::vector<pb::EfsSnapshot>> SnapshotCatalog::List() {
   return all;
 }
 
+absl::StatusOr<bool> SnapshotCatalog::WasDeleted(const std::string& id, uint64_t created_ms) {
+  if (!IsSnapshotId(id)) return false;
+  const auto record = ReadTyped<pb::EfsSnapshot>(records_, KeyOf(id));
+  if (!record.ok() && !absl::IsNotFound(record.status())) return record.status();
+  // The record changes first. Each shard gets the bookmark later, when it drops the snapshot.
+  const bool is_deleting = record.ok() && record->state() == pb::EfsSnapshot::DELETING &&
+                           record->origin() == pb::EfsSnapshot::REPLICATION &&
+                           record->created_ms() == created_ms;
+  OPENEFS_ASSIGN_OR_RETURN(SnapshotCoordinator shards, Shards());
+  return shards.HasOrHad(is_deleting ? record->number() : 0, id, SnapshotBookmark(id, created_ms));
+}
+
 absl::StatusOr<pb::EfsSnapshot> SnapshotCatalog::Hold(const std::string& id,
                                                       const SnapshotHold& hold) {
   const auto now_ms = ClusterTimeMs(*client_, signal_);

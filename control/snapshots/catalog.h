@@ -79,6 +79,10 @@ class SnapshotCatalog {
   // In any state, oldest first.
   absl::StatusOr<std::vector<pb::EfsSnapshot>> List();
 
+  // Whether a replication's snapshot is in the history of all shards, although it is deleted or
+  // being deleted.
+  absl::StatusOr<bool> WasDeleted(const std::string& id, uint64_t created_ms);
+
   // Adds or replaces the holder's hold. NOT_FOUND unless the snapshot is AVAILABLE in all shards.
   absl::StatusOr<pb::EfsSnapshot> Hold(const std::string& id, const SnapshotHold& hold);
   // The same as a part of the caller's transaction, without an expiry. The shards are not asked.

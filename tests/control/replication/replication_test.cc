@@ -280,6 +280,20 @@ TEST_CASE("failback keeps unreplicated writes, and is full after 35 days", "[rep
         unreplicated);
 }
 
+TEST_CASE("a replica does not pause while its last snapshot expires at the source", "[replica]") {
+  const int shards = GENERATE(1, 2);
+  bool died = true;
+  for (int calls = 1; died; ++calls) {
+    CAPTURE(shards, calls);
+    ReplicaWorld world(shards);
+    world.Sync();
+    world.Change();
+    world.Pass(int64_t{36} * 86'400'000);
+    died = world.client.DieAfter(calls, [&] { world.Tend(); });
+    world.Sync();
+  }
+}
+
 TEST_CASE("a replica frees the snapshots of an earlier source after 35 days", "[replica]") {
   ReplicaWorld world;
   world.Sync();
