@@ -11,8 +11,9 @@ import signal
 import socket
 import subprocess
 import tempfile
+import time
 
-from clock import shifted_clock
+from clock import DAY_S, shifted_clock
 from shared import FEATURE_VERSIONS, FIFTH, FIRST, FOURTH, HERE, SECOND, THIRD, logged_violations, wait_for
 
 # Stores hold the addresses of their nodes, so each release has a range of its own.
@@ -47,7 +48,7 @@ class Cluster:
     def __init__(self, program, release):
         self.program, self.release, self.network = program, release, self.networks[release]
         self.processes, self.launcher, self.violations = {}, [], []
-        self.clock = {}
+        self.date, self.clock = {}, {}
         self.claim = socket.socket(socket.AF_UNIX)
         wait_for(self.claim_network, "no other test uses " + self.network, 600)
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="openefs-release-"))
@@ -101,9 +102,14 @@ class Cluster:
         """Of the metadata nodes that start from now on. Theirs is the cluster's time."""
         self.clock = shifted_clock(self.directory, seconds_ahead) if seconds_ahead else {}
 
+    def go_back_to_recording(self):
+        """After `unpack`. Every process then runs two days after the recording, because a replica's snapshots expire."""
+        recorded_at = max(path.stat().st_mtime for path in self.directory.glob("metadata-?/**/*"))
+        self.date = shifted_clock(self.directory, recorded_at + 2 * DAY_S - time.time())
+
     def attempt(self, *words, **variables):
         return subprocess.run([self.program, *map(str, words)], capture_output=True, text=True, timeout=120, cwd=self.directory,
-                              env={**os.environ, **variables})
+                              env={**os.environ, **self.date, **variables})
 
     def run(self, *words):
         done = self.attempt(*words)
@@ -134,7 +140,7 @@ class Cluster:
         variables = self.clock if role_of(name) == "metadata" else {}
         with open(self.directory / f"{name}.log", "w") as log:
             self.processes[name] = subprocess.Popen([*self.launcher, self.program, *map(str, words)], stdout=log, stderr=log,
-                                                    cwd=self.directory, env={**os.environ, **variables})
+                                                    cwd=self.directory, env={**os.environ, **self.date, **variables})
 
     def await_line(self, name, line):
         def look():

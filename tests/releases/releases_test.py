@@ -346,6 +346,7 @@ class ThirdRelease(Release):
     def test_cluster(self):
         cluster = self.cluster
         manifest = cluster.unpack("cluster")
+        cluster.go_back_to_recording()
         mounts = manifest["mounts"]
         protections = [Protection(cluster, mount) for mount in mounts if "stages" in mount]
         self.assertEqual(len(protections), 2)
