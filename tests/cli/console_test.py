@@ -126,10 +126,10 @@ class ConsoleTest(unittest.TestCase):
         self.type(secret + Keys.ENTER)
 
     def command_in(self, zone):
-        for line in self.browser.find_elements(By.CSS_SELECTOR, ".zone-line"):
-            if line.text.startswith(zone):
-                return line.find_element(By.TAG_NAME, "code").text
-        return ""
+        """The zone's first command, or "" while it has none. One script, because the page redraws itself."""
+        return self.browser.execute_script("""
+            const line = [...document.querySelectorAll(".zone-line")].find(each => each.innerText.startsWith(arguments[0]));
+            return line?.querySelector("code")?.innerText ?? "";""", zone)
 
     def click(self, path):
         WebDriverWait(self.browser, dev.PATIENCE_S, ignored_exceptions=[Exception]).until(
