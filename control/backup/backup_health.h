@@ -22,6 +22,7 @@ struct BackupHealth {
   pb::BackupReport report;
   std::vector<pb::BackupStoreProbe> failed_probes;
   std::set<uint64_t> store_volumes;        // of a directory, on the hosts of the control nodes
+  std::set<std::string> store_disks;       // likewise
   std::vector<std::string> fenced_stores;  // ids
 };
 

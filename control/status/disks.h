@@ -23,7 +23,8 @@ struct ClusterDisk {
   uint64_t total_bytes = 0;
   std::optional<int> used_percent = {};  // 100 at the reserve; nothing: the node does not answer
   bool is_usable = false;
-  std::string state = {};  // "ok", "down", "rebuilding, 40% done"
+  std::string state = {};               // "ok", "down", "rebuilding, 40% done"
+  std::vector<std::string> disks = {};  // beneath it: common/disk/physical_disks.h
 
   std::string Name() const;  // "10.0.1.11:/mnt/disk1"
 };

@@ -39,6 +39,7 @@ class HealthChecks {
   void CheckRepairs();
   void AdviseOnStorage();
   void AdviseOnFillingDisks();
+  void AdviseOnSharedDisks();
   Remedy AddDataDisk(const std::string& zone) const;
 
   // limit_checks.cc

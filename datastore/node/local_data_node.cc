@@ -14,6 +14,7 @@
 #include "common/assign_or_return.h"
 #include "common/blob_ids.h"
 #include "common/clock.h"
+#include "common/disk/physical_disks.h"
 #include "common/disk/sick_disk_detector.h"
 #include "common/disk_reserve.h"
 #include "common/files.h"
@@ -352,6 +353,7 @@ void LocalDataNode::ReportSpace(pb::DataNodeStatus* status) {
   status->set_kept_bytes(KeptBytes(status->capacity_bytes(), node.reserve_bytes));
   status->set_reserve_bytes(node.reserve_bytes);
   status->set_directory(node.directory);
+  for (const std::string& disk : DisksBeneath(node.directory)) status->add_disks(disk);
   status->set_index_free_bytes(writer_->index_free_bytes());
   status->set_full(writer_->full());
   status->set_index_full(writer_->index_full());

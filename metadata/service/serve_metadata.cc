@@ -9,6 +9,7 @@
 #include "common/calls/parse.h"
 #include "common/calls/peer_rights.h"
 #include "common/calls/revocation_list.h"
+#include "common/disk/physical_disks.h"
 #include "common/limit_use.h"
 #include "common/text.h"
 #include "common/this_build.h"
@@ -180,6 +181,7 @@ void ServeStatus(const MetadataService* service, RelayService* relay, const Link
   answer.set_capacity_bytes(status.capacity_bytes);
   answer.set_reserve_bytes(status.reserve_bytes);
   answer.set_volume_id(status.volume_id);
+  for (const std::string& disk : DisksBeneath(status.directory)) answer.add_disks(disk);
   answer.set_directory(status.directory);
   answer.set_root_keys(static_cast<uint32_t>(status.root_keys));
   FillNode(status, &answer);
