@@ -59,8 +59,12 @@ class HealthChecks {
   // home_directory_status.cc
   void CheckHomeDirectories();
 
+  // upgrade_checks.cc
+  void CheckUpgrade();
+
   // backup_checks.cc
   void CheckBackups();
+  void CheckUnplannedBackups();
   void CheckBackupDisk();
 
   // health_checks.cc
