@@ -6,7 +6,7 @@
 //
 // A group's version stands in its state. It begins with the newest that its first leader knows, and
 // `openefs cluster upgrade` raises it once every replica runs a build that can.
-// docs/internals/metadata.md says how to add one. Releases stored only 1, 10, 27, 28 and 29.
+// docs/internals/metadata.md says how to add one. Releases stored only 1, 10, 27, 28, 29 and 30.
 #pragma once
 
 #include <cstdint>
@@ -274,7 +274,11 @@ inline constexpr uint32_t kRulesConsentedReplicas = 30;
 // Reads of a replica count for its life cycle, and its files change their class during a sync too.
 inline constexpr uint32_t kRulesTieredReplicas = 30;
 
+// No entry is applied differently, but no sole voter goes back to a build that acknowledges entries
+// before its mirror has them (mirror/mirror.h).
+inline constexpr uint32_t kRulesTwoDiskCommits = 31;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesStaleOrphans;
+inline constexpr uint32_t kNewestRules = kRulesTwoDiskCommits;
 
 }  // namespace openefs::metadata

@@ -483,8 +483,10 @@ absl::StatusOr<RoleConfig> LoadRoleConfig(Role role, const std::string& path) {
   const absl::StatusOr<std::string> text = ReadTextFile(path);
   if (!text.ok()) return text.status();
   absl::StatusOr<RoleConfig> config = Parse(role, *text);
-  if (config.ok()) return config;
-  return absl::Status(config.status().code(), absl::StrCat(path, ":", config.status().message()));
+  if (!config.ok())
+    return absl::Status(config.status().code(), absl::StrCat(path, ":", config.status().message()));
+  config->path = path;
+  return config;
 }
 
 }  // namespace openefs

@@ -118,6 +118,8 @@ struct RoleConfig {
   uint64_t segment_bytes = uint64_t{64} << 20;
   uint64_t reserve_bytes = uint64_t{256} << 20;  // free space that is never used
 
+  std::string path;  // not a key: the file that was read; empty: none was
+
   // Not a key: release 4417d8a, which had no encryption, would accept the file.
   bool is_legacy = false;
 };

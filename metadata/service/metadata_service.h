@@ -44,6 +44,9 @@ struct MetadataServiceOptions {
   // As ReplicaNodeOptions::on_fatal.
   std::function<void(absl::Status)> on_fatal;
   std::string mirror_directory;  // metadata/mirror/mirror.h; empty: there is no mirror
+  // Those of the host's data nodes, which may change. Each can hold the mirror. Null: it is
+  // unknown.
+  std::function<std::vector<std::string>()> data_directories;
   // A store is damaged, and the next start replaces it from the mirror. Any thread.
   std::function<void()> on_restart_needed;
   std::vector<GroupId> groups = {kSystemGroup, kFirstNamespaceGroup};  // beside placed ones

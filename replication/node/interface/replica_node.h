@@ -27,6 +27,8 @@
 
 namespace openefs::replication {
 
+class LogCopy;
+
 struct ReplicaNodeOptions {
   NodeId node_id = 0;
   std::string cluster_id;      // 16 bytes; messages of another cluster are refused
@@ -70,6 +72,7 @@ struct ReplicaNodeOptions {
   int64_t snapshot_patience_ms = 30'000;  // a follower that takes nothing for so long is given up
   SnapshotFaultHook snapshot_fault;       // tests only: see snapshot_step.h
   FileSystem* log_files = PosixFileSystem();  // of the log's segments
+  LogCopy* log_copy = nullptr;                // log/log_copy.h; null: one disk has the log
   NodeKeyPtr node_key;                        // encrypts entries in the log; null: they are plain
   RootKeyPtr root_key;                        // as Peers::Options
   std::function<std::string()> root_key_proofs;  // as Peers::Options; null: of `root_key` alone
@@ -213,6 +216,9 @@ class ReplicaNode {
                                                               size_t /*max_bytes*/) const {
     return absl::UnimplementedError("this node's log cannot be read");
   }
+
+  // The newest one that is on this node's disk (rebuild/disk_history.h). Any thread, after Start.
+  virtual std::optional<pb::DiskStamp> DurableStamp() const { return std::nullopt; }
 
   // Any thread. Leader is a hint: only a ReadBarrier proves it.
   virtual GroupStatus Status(GroupId group) const = 0;
