@@ -24,6 +24,7 @@ struct BackupHealth {
   std::set<uint64_t> store_volumes;        // of a directory, on the hosts of the control nodes
   std::set<std::string> store_disks;       // likewise
   std::vector<std::string> fenced_stores;  // ids
+  std::string expiry_rule;                 // of the current store; empty: none was found
 };
 
 absl::StatusOr<BackupHealth> ReadBackupHealth(metadata::RecordStore& records, uint64_t now_ms);

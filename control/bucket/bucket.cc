@@ -90,8 +90,8 @@ absl::StatusOr<std::vector<Bucket::Object>> Bucket::ListAfter(BlobId after, size
   for (std::string last = ObjectName(after); objects.size() < limit;) {
     const size_t wanted = limit - objects.size();
     OPENEFS_ASSIGN_OR_RETURN(const auto page, store_->ListAfter(kDataObjects, last, wanted));
-    for (const auto& [name, bytes] : page) {
-      if (const std::optional<BlobId> id = BlobOfObject(name)) objects.push_back({*id, bytes});
+    for (const auto& [name, object] : page) {
+      if (const auto id = BlobOfObject(name)) objects.push_back({*id, object.bytes});
       last = name;
     }
     if (page.size() < wanted) break;

@@ -40,12 +40,13 @@ struct UseReport {
   std::optional<pb::BucketUse::Problem> problem = {};  // unset: the process has none
   std::vector<BlobId> damaged = {};
   uint64_t now_ms = 0;  // the cluster's
+  std::vector<BlobId> archived = {};
 };
 // Also moves the requests of `meter` into the record.
 absl::Status ReportBucketUse(metadata::RecordStore& records, RequestMeter& meter,
                              const UseReport& report);
 
-// Removes these from the damaged objects of the record.
+// Removes these from the damaged and the archived objects of the record.
 absl::Status ForgetDamage(metadata::RecordStore& records, const std::vector<BlobId>& ids);
 
 struct BucketReport {

@@ -58,9 +58,9 @@ class MeteredStore final : public ObjectStore {
 
   absl::Status ListWithSizes(const std::string& prefix, SizeVisitor visit) override {
     size_t objects = 0;
-    absl::Status listed = store_->ListWithSizes(prefix, [&](const auto& name, uint64_t bytes) {
+    absl::Status listed = store_->ListWithSizes(prefix, [&](const auto& name, ListedObject each) {
       ++objects;
-      return visit(name, bytes);
+      return visit(name, each);
     });
     CountLists(objects);
     return listed;

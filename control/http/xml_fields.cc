@@ -72,4 +72,10 @@ std::string XmlFields::First(const std::string& path) const {
   return found == fields_.end() ? "" : found->second.front();
 }
 
+std::vector<std::string> XmlFields::Paths() const {
+  std::vector<std::string> paths;
+  for (const auto& [path, texts] : fields_) paths.push_back(path);
+  return paths;
+}
+
 }  // namespace openefs::control

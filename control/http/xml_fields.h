@@ -15,6 +15,7 @@ class XmlFields {
   // The texts of the elements at a path such as "/Error/Code", in document order.
   std::vector<std::string> All(const std::string& path) const;
   std::string First(const std::string& path) const;  // empty if there is none
+  std::vector<std::string> Paths() const;            // of all elements, sorted
 
  private:
   std::map<std::string, std::vector<std::string>> fields_;

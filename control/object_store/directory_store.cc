@@ -119,7 +119,8 @@ class DirectoryStore final : public ObjectStore {
         return SystemCallError(path);
       }
       if (S_ISDIR(info.st_mode)) continue;
-      OPENEFS_RETURN_IF_ERROR(visit(path.substr(root_.size()), info.st_size));
+      OPENEFS_RETURN_IF_ERROR(
+          visit(path.substr(root_.size()), {static_cast<uint64_t>(info.st_size)}));
     }
     return error ? SystemCallError(root_ + prefix, error.value()) : CheckMounted(prefix);
   }

@@ -15,6 +15,18 @@ namespace openefs::control {
 
 inline constexpr size_t kMaxObjectBytes = size_t{64} << 20;
 
+struct ListedObject {
+  uint64_t bytes = 0;
+  // Its storage class may need a restore before a read. Only a read can tell.
+  bool may_be_archived = false;
+};
+
+// Get fails with DATA_LOSS and this text for an object in an offline storage class.
+inline constexpr char kArchivedText[] = "the object is archived, and must be restored first";
+inline bool IsArchived(const absl::Status& status) {
+  return absl::IsDataLoss(status) && status.message().find(kArchivedText) != std::string::npos;
+}
+
 // Names consist of letters, digits and hyphens, separated by slashes. Calls block; any thread.
 // Calls from several threads run in parallel, over connections that are kept for later calls.
 //   UNAVAILABLE         The store is unreachable or not mounted. A write may have taken effect.
@@ -24,7 +36,7 @@ inline constexpr size_t kMaxObjectBytes = size_t{64} << 20;
 class ObjectStore {
  public:
   using Visitor = absl::FunctionRef<absl::Status(const std::string& name)>;
-  using SizeVisitor = absl::FunctionRef<absl::Status(const std::string& name, uint64_t bytes)>;
+  using SizeVisitor = absl::FunctionRef<absl::Status(const std::string& name, ListedObject)>;
 
   virtual ~ObjectStore() = default;
 
@@ -45,23 +57,55 @@ class ObjectStore {
   // Visits all objects below `prefix`, which ends with a slash, in any order.
   virtual absl::Status ListWithSizes(const std::string& prefix, SizeVisitor visit) = 0;
   absl::Status List(const std::string& prefix, Visitor visit) {
-    return ListWithSizes(prefix, [&](const std::string& name, uint64_t) { return visit(name); });
+    return ListWithSizes(prefix, [&](const auto& name, ListedObject) { return visit(name); });
   }
 
   // The first `limit` objects below `prefix` whose names sort behind `after`, with their sizes.
   // Fewer are the last ones.
-  using Page = std::map<std::string, uint64_t>;
+  using Page = std::map<std::string, ListedObject>;
   virtual absl::StatusOr<Page> ListAfter(const std::string& prefix, const std::string& after,
                                          size_t limit) {
     Page page;
-    const absl::Status listed = ListWithSizes(prefix, [&](const std::string& name, uint64_t bytes) {
-      if (name > after) page[name] = bytes;
+    const absl::Status listed = ListWithSizes(prefix, [&](const auto& name, ListedObject object) {
+      if (name > after) page[name] = object;
       if (page.size() > limit) page.erase(std::prev(page.end()));
       return absl::OkStatus();
     });
     if (!listed.ok()) return listed;
     return page;
   }
+
+  // The objects whose names begin with `prefix` and sort behind `after`, and those whose names
+  // begin with `marks`, all as one server has them. `marks` is a folder and the start of a name
+  // that sorts behind the other objects, which are in or below that folder. It may have to write.
+  virtual absl::StatusOr<Page> ListTogether(const std::string& prefix, const std::string& after,
+                                            const std::string& marks) {
+    Page page;
+    const auto add = [&](const std::string& name, ListedObject object) {
+      if (name.starts_with(marks) || (name.starts_with(prefix) && name > after))
+        page[name] = object;
+      return absl::OkStatus();
+    };
+    const absl::Status listed = ListWithSizes(marks.substr(0, marks.rfind('/') + 1), add);
+    if (!listed.ok()) return listed;
+    return page;
+  }
+
+  // A store that the cluster writes has marks (control/store_marks/store_marks.h). Others have
+  // nothing to prove.
+  //
+  // Lists as ListTogether does. UNAVAILABLE: another server or an older copy has answered.
+  // kNewMark: from now on, a copy of the store that lacks the listed objects counts as older.
+  enum class Proof { kLastMark, kNewMark };
+  virtual absl::StatusOr<Page> ListProven(const std::string& prefix, const std::string& after,
+                                          Proof /*proof*/) {
+    return ListAfter(prefix, after, SIZE_MAX);
+  }
+  // UNAVAILABLE: another server or an older copy answers now.
+  virtual absl::Status CheckMarks() { return absl::OkStatus(); }
+
+  // Whether deleted objects below `prefix` keep taking space for good.
+  virtual absl::StatusOr<bool> KeepsDeletedObjects(const std::string& /*prefix*/) { return false; }
 
   // The store's own rule that deletes the objects below `prefix` or makes them unreadable, for
   // people. Empty: there is none.

@@ -55,10 +55,10 @@ class S3Store final : public ObjectStore {
                                  size_t limit) override {
     Page page;
     std::string last = after;
-    const auto add = [&](const std::string& name, uint64_t bytes) {
+    const auto add = [&](const std::string& name, ListedObject object) {
       if (name <= std::exchange(last, name))
         return absl::FailedPreconditionError("the server does not list objects in their order");
-      if (page.size() < limit) page[name] = bytes;
+      if (page.size() < limit) page[name] = object;
       return absl::OkStatus();
     };
     OPENEFS_RETURN_IF_ERROR(ListPages(prefix, after, add, [&] { return page.size() == limit; }));
@@ -109,7 +109,7 @@ class S3Store final : public ObjectStore {
       if (!absl::SimpleAtoi(sizes[i], &bytes)) return client_->MalformedListing();
       const bool is_folder = keys[i].ends_with('/');
       if (keys[i].starts_with(prefix_ + prefix) && !is_folder)
-        OPENEFS_RETURN_IF_ERROR(visit(keys[i].substr(prefix_.size()), bytes));
+        OPENEFS_RETURN_IF_ERROR(visit(keys[i].substr(prefix_.size()), {bytes}));
     }
     return absl::OkStatus();
   }

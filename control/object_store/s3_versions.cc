@@ -111,7 +111,7 @@ class PastS3Store final : public ObjectStore {
   absl::Status ListWithSizes(const std::string& prefix, SizeVisitor visit) override {
     for (auto it = objects_.lower_bound(prefix);
          it != objects_.end() && it->first.starts_with(prefix); ++it) {
-      OPENEFS_RETURN_IF_ERROR(visit(it->first, it->second.bytes));
+      OPENEFS_RETURN_IF_ERROR(visit(it->first, {it->second.bytes}));
     }
     return absl::OkStatus();
   }

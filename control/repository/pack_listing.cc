@@ -32,12 +32,12 @@ absl::StatusOr<PackListing> ListPacks(const Repository& repository,
                                       const std::string& file_system) {
   PackListing listing;
   const std::string prefix = PackPrefix(file_system);
-  const auto collect = [&](const std::string& name, uint64_t bytes) {
+  const auto collect = [&](const std::string& name, ListedObject object) {
     absl::string_view hex = absl::StripPrefix(name, prefix);
     const bool is_record = absl::ConsumeSuffix(&hex, kDamageSuffix);
     const std::optional<std::string> id = ParseObjectId(std::string(hex));
     if (id.has_value() && is_record) listing.damaged.insert(*id);
-    if (id.has_value() && !is_record) listing.bytes[*id] = bytes;
+    if (id.has_value() && !is_record) listing.bytes[*id] = object.bytes;
     return absl::OkStatus();
   };
   OPENEFS_RETURN_IF_ERROR(repository.store().ListWithSizes(prefix, collect));

@@ -14,6 +14,7 @@ namespace openefs::control {
 struct PackListing {
   absl::flat_hash_map<std::string, uint64_t> bytes;  // by id
   std::set<std::string> damaged;
+  std::set<std::string> may_be_archived;  // by their storage class
 
   // False if the pack is missing, recorded as damaged, or too short for chunks of `chunk_bytes`.
   bool IsHealthy(const std::string& id, uint64_t chunk_bytes = 0) const;

@@ -66,7 +66,7 @@ struct TestBucket {
       for (const auto& [name, bytes] : bucket_.objects) {
         const bool is_hidden = prefix == kDataObjects && ++number % bucket_.listed_of_each != 0;
         if (status.ok() && name.starts_with(prefix) && !is_hidden)
-          status = visit(name, bytes.size());
+          status = visit(name, {bytes.size()});
       }
       return status;
     }

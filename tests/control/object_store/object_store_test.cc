@@ -286,8 +286,8 @@ TEST_CASE_METHOD(TestRepository, "directory store: one of several creators wins"
   CHECK(std::ranges::count_if(results, absl::IsAlreadyExists) == 7);
   CHECK(store->Create("points/a", winner).ok());
   std::map<std::string, uint64_t> sizes;
-  Must(store->ListWithSizes("", [&](const std::string& name, uint64_t bytes) {
-    sizes[name] = bytes;
+  Must(store->ListWithSizes("", [&](const std::string& name, ListedObject object) {
+    sizes[name] = object.bytes;
     return absl::OkStatus();
   }));
   CHECK(sizes == decltype(sizes){{"config", 0}, {"points/a", winner.size()}});
