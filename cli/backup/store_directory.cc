@@ -11,11 +11,13 @@
 #include "absl/strings/str_cat.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/host/drop_in.h"
+#include "cli/host/file_owners.h"
 #include "cli/host/host_roles.h"
 #include "cli/host/start_roles.h"
 #include "cli/host/units.h"
 #include "cli/output/notice.h"
 #include "common/assign_or_return.h"
+#include "common/disk/physical_disks.h"
 #include "common/files.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
@@ -93,12 +95,18 @@ absl::Status AllowWrittenStores(const std::string& config) {
   OPENEFS_ASSIGN_OR_RETURN(const ClusterConnection cluster, ConnectToCluster({.config = config}));
   metadata::RecordStore records(cluster.client.get());
   OPENEFS_ASSIGN_OR_RETURN(const auto stores, control::ListBackupStores(records));
+  OPENEFS_ASSIGN_OR_RETURN(const auto nodes, ConnectToReplicas({.config = config}));
+  const std::vector<HostRole> roles = RolesBeside(config);
+  absl::Status owned;
   for (const pb::BackupStore& store : stores) {
     const std::string& url = store.location().url();
-    if (!store.read_only() && url.starts_with('/'))
+    if (store.read_only() || !url.starts_with('/')) continue;
+    // With several hosts, the directory's owner is the user of the others.
+    if (nodes.addresses().size() == 1) owned.Update(GivePrivateDirectoryToRoles(url));
+    if (!AllowsBackupDirectory(*FindHostRole(roles, Role::kControl), WritablePathFor(url, roles)))
       OPENEFS_RETURN_IF_ERROR(AllowStoreDirectory(url, config));
   }
-  return absl::OkStatus();
+  return owned;
 }
 
 }  // namespace
@@ -117,10 +125,13 @@ void AllowStoreDirectories(const std::string& config) {
 }
 
 void WarnOfSharedDisk(const std::string& path, const std::string& config) {
+  const DiskNames disks = DisksBeneath(path);
   for (const HostRole& role : RolesBeside(config)) {
-    if (VolumeIdOf(role.config.data_dir) != VolumeIdOf(path)) continue;
-    return PrintNotice(absl::StrCat("warning: ", path, " is on the same disk as ",
-                                    role.config.data_dir,
+    const std::string& directory = role.config.data_dir;
+    if (VolumeIdOf(directory) == 0 || disks.empty() ||
+        !MayShareDisk(DisksBeneath(directory), disks))
+      continue;
+    return PrintNotice(absl::StrCat("warning: ", path, " is on the same disk as ", directory,
                                     ". Backups can fill that disk, and are lost with it."));
   }
 }

@@ -19,6 +19,7 @@
 #include "cli/connection/role_certificate.h"
 #include "cli/host/addresses.h"
 #include "cli/host/earlier_host.h"
+#include "cli/host/file_owners.h"
 #include "cli/host/floating_addresses.h"
 #include "cli/host/host_address.h"
 #include "cli/host/host_mirror.h"

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/backup/store_directory.h"
 #include "cli/cluster/await_restart.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/metadata_members.h"
@@ -16,8 +17,10 @@
 #include "cli/host/addresses.h"
 #include "cli/host/host_address.h"
 #include "cli/host/move_roles.h"
+#include "cli/host/new_machine.h"
 #include "cli/host/root_key_file.h"
 #include "cli/host/start_roles.h"
+#include "cli/host/units.h"
 #include "cli/input/command.h"
 #include "cli/input/utf8_option.h"
 #include "cli/output/report.h"
@@ -175,6 +178,7 @@ absl::StatusOr<bool> MajorityAnswers(const HostOptions& options, const std::vect
 absl::Status RestartMovedRoles(const HostOptions& options, const calls::SecurityPtr& security) {
   OPENEFS_ASSIGN_OR_RETURN(const std::vector<HostRole> roles, ReadHostRoles(options.config_dir));
   OPENEFS_RETURN_IF_ERROR(RestartRoles(options, roles));
+  if (UnitsAreMeant(options)) OPENEFS_RETURN_IF_ERROR(StartUnit("openefs.target"));
   OPENEFS_ASSIGN_OR_RETURN(const bool serves, MajorityAnswers(options, roles, security));
   if (!serves) {
     SafePrintf(
@@ -183,6 +187,9 @@ absl::Status RestartMovedRoles(const HostOptions& options, const calls::Security
         options.address, options.address);
     return absl::OkStatus();
   }
+  // A data disk that has not survived a move must not keep the backups from working.
+  if (const HostRole* const api = FindHostRole(roles, Role::kControl); api != nullptr)
+    AllowStoreDirectories(ConfigPath(options.config_dir, api->name));
   for (const HostRole& role : roles) OPENEFS_RETURN_IF_ERROR(AwaitRole(options, role));
   SafePrintf("%s serves in %s\n", options.address, roles.front().config.az);
   return absl::OkStatus();
@@ -206,6 +213,7 @@ absl::Status SetAddress(const SetAddressOptions& options) {
   const HostOptions& host = options.host;
   OPENEFS_ASSIGN_OR_RETURN(const std::vector<HostRole> roles, ReadHostRoles(host.config_dir));
   OPENEFS_RETURN_IF_ERROR(CheckRolesCanMove(host, roles));
+  OPENEFS_RETURN_IF_ERROR(CheckMetadataHasCome(host, roles));
   const RoleConfig& first = roles.front().config;
   OPENEFS_ASSIGN_OR_RETURN(HostMove move, ChooseMove(host, first));
   if (const HostRole* api = FindHostRole(roles, Role::kControl))
@@ -222,6 +230,7 @@ absl::Status SetAddress(const SetAddressOptions& options) {
   std::erase_if(move.members, [&](const MetadataNodeConfig& node) {
     return node.generation == 0 && node.id != peer;
   });
+  OPENEFS_RETURN_IF_ERROR(SetUpMachine(host, roles));
   OPENEFS_RETURN_IF_ERROR(MoveRoles(host.config_dir, roles, move));
   if (!host.no_start) return RestartMovedRoles(host, security);
   SafePrintf("wrote the configuration in %s; the roles use it from their next start\n",
@@ -235,8 +244,8 @@ void AddClusterSetAddressCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<SetAddressOptions>();
   CLI::App* command = cluster.add_subcommand(
       "set-address",
-      "Give this host another name or address, and restart its roles. Repeat it if it is "
-      "interrupted");
+      "Give this host another name or address, or set it up on the machine to which it has moved, "
+      "and restart its roles. Repeat it if it is interrupted");
   command->add_option("address", options->host.address, "The new host name or IPv4 address")
       ->check(CheckUtf8Option)
       ->required();

@@ -58,6 +58,15 @@ std::string WithoutSecrets(const HostOptions& options, const HostRole& role) {
       "\nBindPaths=", fs::path(role.config.certificate).parent_path().string(), "\n");
 }
 
+fs::path BackupsPathOf(const HostRole& control) {
+  return PathOf(control).replace_filename("backups.conf");
+}
+
+// The node starts also while the directory is missing.
+std::string BackupsWritable(const std::string& path) {
+  return absl::StrCat("ReadWritePaths=\"-", path, "\"\n");
+}
+
 absl::Status WriteUnitFile(const fs::path& file, const std::string& text) {
   const fs::path directory = file.parent_path();
   std::error_code error;
@@ -100,13 +109,17 @@ absl::Status CheckUnitsCanSee(const std::string& path) {
 }
 
 absl::Status AllowBackupDirectory(const HostRole& control, const std::string& path) {
-  const fs::path file = PathOf(control).replace_filename("backups.conf");
+  const fs::path file = BackupsPathOf(control);
   absl::StatusOr<std::string> text = ReadSmallFile(file);
   if (absl::IsNotFound(text.status())) text = "[Service]\n";
   if (!text.ok()) return text.status();
-  // The node starts also while the directory is missing.
-  const std::string line = absl::StrCat("ReadWritePaths=\"-", path, "\"\n");
+  const std::string line = BackupsWritable(path);
   return absl::StrContains(*text, line) ? absl::OkStatus() : WriteUnitFile(file, *text + line);
+}
+
+bool AllowsBackupDirectory(const HostRole& control, const std::string& path) {
+  return absl::StrContains(ReadSmallFile(BackupsPathOf(control)).value_or(""),
+                           BackupsWritable(path));
 }
 
 }  // namespace openefs::cli

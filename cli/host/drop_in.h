@@ -18,5 +18,6 @@ absl::Status CheckUnitsCanSee(const std::string& path);
 // Lets a control node write there from its next start. Earlier directories stay, because their
 // backups have yet to expire.
 absl::Status AllowBackupDirectory(const HostRole& control, const std::string& path);
+bool AllowsBackupDirectory(const HostRole& control, const std::string& path);
 
 }  // namespace openefs::cli

@@ -1,9 +1,5 @@
 #include "cli/host/earlier_host.h"
 
-#include <pwd.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <filesystem>
 #include <map>
@@ -106,27 +102,6 @@ absl::StatusOr<EarlierHost> RecognizeDisks(const HostOptions& options,
   }
   OPENEFS_RETURN_IF_ERROR(LoadNodeKey(source, *root_key).status());
   return host;
-}
-
-absl::Status GiveDisksToRoles(const std::vector<HostRole>& roles) {
-  const passwd* const user = ::getpwnam("openefs");
-  if (user == nullptr || ::geteuid() != 0) return absl::OkStatus();
-  for (const HostRole& role : roles) {
-    const std::string& directory = role.config.data_dir;
-    struct stat top {};
-    if (directory.empty() || ::stat(directory.c_str(), &top) != 0 || top.st_uid == user->pw_uid)
-      continue;
-    const auto give = [user](const std::string& path) {
-      return ::lchown(path.c_str(), user->pw_uid, user->pw_gid) == 0;
-    };
-    std::error_code error;
-    std::filesystem::recursive_directory_iterator file(directory, error);
-    while (!error && file != end(file) && give(file->path())) file.increment(error);
-    // The directory itself is last, so that an interrupted run is repeated.
-    if (error || file != end(file) || !give(directory))
-      return absl::PermissionDeniedError(directory + ": cannot be given to the user openefs");
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace openefs::cli

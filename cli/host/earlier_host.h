@@ -24,7 +24,4 @@ struct EarlierHost {
 absl::StatusOr<EarlierHost> RecognizeDisks(const HostOptions& options,
                                            std::vector<HostRole>* roles);
 
-// The user `openefs` may have had another id before the system was installed anew.
-absl::Status GiveDisksToRoles(const std::vector<HostRole>& roles);
-
 }  // namespace openefs::cli

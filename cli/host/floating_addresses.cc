@@ -1,5 +1,7 @@
 #include "cli/host/floating_addresses.h"
 
+#include <net/if.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <utility>
@@ -47,6 +49,21 @@ std::string ChooseFloatingInterface(const HostOptions& options, const RoleConfig
   std::string interface = InterfaceOfFrontEnd(front_end);
   if (has_subnets || interface.empty()) return interface;
   return UnitsAreMeant(options) && nfs4::MakeInterfaceAddresses(interface).ok() ? interface : "";
+}
+
+std::string InterfaceAfterMove(const RoleConfig& front_end,
+                               const std::vector<SubnetConfig>& subnets) {
+  const std::string& configured = front_end.mount_target_interface;
+  if (configured.empty()) return "";
+  const std::string found = InterfaceOfFrontEnd(front_end);
+  const auto leads_to_subnets = [&subnets](const std::string& interface) {
+    return std::ranges::any_of(subnets, [&interface](const SubnetConfig& subnet) {
+      return nfs4::IsOnLink(interface, subnet.cidr);
+    });
+  };
+  const bool is_better = ::if_nametoindex(configured.c_str()) == 0 ||
+                         (leads_to_subnets(found) && !leads_to_subnets(configured));
+  return !found.empty() && is_better ? found : configured;
 }
 
 void ReportZonesWithoutFailover(const RoleConfig& front_end, const control::Network& network) {

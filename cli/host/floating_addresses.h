@@ -15,6 +15,11 @@ namespace openefs::cli {
 std::string ChooseFloatingInterface(const HostOptions& options, const RoleConfig& front_end,
                                     bool has_subnets);
 
+// The mount_target_interface of a front-end that has its new address. It follows that address,
+// unless the configured interface still exists and leads to `subnets` no worse.
+std::string InterfaceAfterMove(const RoleConfig& front_end,
+                               const std::vector<SubnetConfig>& subnets);
+
 // Says on standard error which zones' mount targets this front-end cannot take over.
 void ReportZonesWithoutFailover(const RoleConfig& front_end, const control::Network& network);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "cli/host/floating_addresses.h"
 #include "cli/host/root_key_file.h"
 #include "cli/output/mount_line.h"
 #include "common/assign_or_return.h"
@@ -77,9 +78,12 @@ absl::Status RewriteAddresses(const std::string& path, const RoleConfig& config)
 absl::Status MoveRoles(const std::string& config_dir, const std::vector<HostRole>& roles,
                        const HostMove& move) {
   const std::string host_bound = BoundHost(roles.front().config);
+  const HostRole* const api = FindHostRole(roles, Role::kControl);
+  const auto subnets = api == nullptr ? std::vector<SubnetConfig>() : api->config.subnets;
   for (auto role = roles.rbegin(); role != roles.rend(); ++role) {
-    OPENEFS_RETURN_IF_ERROR(RewriteAddresses(ConfigPath(config_dir, role->name),
-                                             MovedConfig(role->config, host_bound, move)));
+    RoleConfig moved = MovedConfig(role->config, host_bound, move);
+    moved.mount_target_interface = InterfaceAfterMove(moved, subnets);
+    OPENEFS_RETURN_IF_ERROR(RewriteAddresses(ConfigPath(config_dir, role->name), moved));
   }
   return absl::OkStatus();
 }

@@ -16,8 +16,8 @@ struct HostMove {
   std::vector<MetadataNodeConfig> members = {};
 };
 
-// Changes only the keys that hold addresses; ports stay. It can be repeated after an interruption,
-// also for another address.
+// Changes only the keys that hold addresses and the interface; ports stay. It can be repeated after
+// an interruption, also for another address.
 absl::Status MoveRoles(const std::string& config_dir, const std::vector<HostRole>& roles,
                        const HostMove& move);
 

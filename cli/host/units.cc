@@ -101,6 +101,15 @@ absl::Status EnableUnits(const std::vector<std::string>& units) {
   return Systemctl({"enable", "--now", "--no-block", "--quiet"}, all);
 }
 
+absl::Status EnableUnitsAtBoot(const std::vector<std::string>& units) {
+  if (absl::Status read = ReloadUnits(); !read.ok()) return read;
+  std::vector<std::string> all = units;
+  all.emplace_back(kTarget);
+  return Systemctl({"enable", "--quiet"}, all);
+}
+
+bool StartsAtBoot(const std::string& unit) { return Systemctl({"is-enabled"}, {unit}).ok(); }
+
 UnitState StateOf(const std::string& unit) {
   const Ended ended = Run({"systemctl", "is-active", unit});
   if (ended.code == 0) return UnitState::kRuns;

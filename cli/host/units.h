@@ -13,6 +13,9 @@ bool SystemdRuns();
 
 // Start now and whenever the host starts. Errors are what systemctl says, in one line.
 absl::Status EnableUnits(const std::vector<std::string>& units);
+// The same without starting them now.
+absl::Status EnableUnitsAtBoot(const std::vector<std::string>& units);
+bool StartsAtBoot(const std::string& unit);
 enum class UnitState { kRuns, kStopped, kFails };  // stopped: by somebody who wanted it so
 UnitState StateOf(const std::string& unit);
 absl::Status RestartUnit(const std::string& unit);

@@ -212,6 +212,7 @@ std::map<std::string, std::string> PrintAddressKeys(const RoleConfig& config) {
   print("calls_listen", config.calls_listen);
   print("host", config.host);
   print("metrics_listen", config.metrics_listen);
+  print("mount_target_interface", config.mount_target_interface);
   print_list("dns_listen", config.dns_listen);
   print_list("nfs_listen", config.nfs_listen);
   lines["metadata_nodes"] = PrintMetadataNodes(config.metadata_nodes);
