@@ -1,5 +1,6 @@
 #include "cli/daemon/data_node_agent.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/clock.h"
@@ -59,6 +60,8 @@ bool DataNodeAgent::Register() {
   node->set_full(status.full());
   node->set_low_space(status.low_space());
   node->set_capacity_bytes(status.capacity_bytes());
+  registered_disks_.assign(status.disks().begin(), status.disks().end());
+  *node->mutable_disks() = status.disks();
   const absl::Status registered = MeaningOfRegistration(
       control::Execute(*client_, kSystemGroup, std::move(operation), {.signal = worker_.signal()}));
   if (registered.ok()) return true;
@@ -78,6 +81,10 @@ bool DataNodeAgent::Heartbeat() {
   heartbeat->set_store_id(self_.store_id());
   heartbeat->set_address(self_.address());
   const pb::DataNodeStatus status = status_();
+  // A logical volume or a btrfs can move to other disks while it is in use.
+  if (!status.failing() && !status.disks().empty() &&
+      !std::ranges::equal(status.disks(), registered_disks_))
+    return false;
   heartbeat->set_failing(status.failing());
   heartbeat->set_disk_latency_ms(status.disk_latency_ms());
   heartbeat->set_full(status.full());

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "common/periodic_worker.h"
 #include "metadata/client/metadata_client.h"
@@ -44,6 +45,7 @@ class DataNodeAgent {
 
   // Agent's thread only
   std::string last_refusal_;
+  std::vector<std::string> registered_disks_;
 
   // A call may take as long as the metadata client's patience; stopping does not wait for it.
   PeriodicWorker worker_;

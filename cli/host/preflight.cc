@@ -14,6 +14,7 @@
 #include "cli/host/start_roles.h"
 #include "cli/output/notice.h"
 #include "common/byte_size.h"
+#include "common/disk/physical_disks.h"
 #include "common/host_port.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
@@ -49,20 +50,6 @@ std::map<std::string, std::string> PortsOfRole(const RoleConfig& config) {
   return ports;
 }
 
-absl::Status CheckPortsOfRole(const HostRole& role) {
-  const std::string& metrics = role.config.metrics_listen;
-  for (const auto& [listen, flag] : PortsOfRole(role.config)) {
-    if (!IsPortTaken(listen)) continue;
-    // A role opens the port of its metrics first, so this one runs already.
-    if (role.written && (listen == metrics || metrics.empty() || IsPortTaken(metrics))) continue;
-    return absl::FailedPreconditionError(absl::StrCat(
-        "port ", PortIn(listen), " is in use, and ", role.name, " needs it: stop ",
-        flag == "--nfs-port" ? "the other NFS server" : "the program that `ss -ltnp` shows there",
-        flag.empty() || role.written ? "" : ", or choose another port with " + flag));
-  }
-  return absl::OkStatus();
-}
-
 // The directory itself is made later.
 std::string NearestExistingPath(const std::string& directory) {
   std::filesystem::path path = std::filesystem::absolute(directory);
@@ -88,7 +75,37 @@ absl::Status CheckNewDirectory(const HostOptions& options, const std::string& di
                                                     ByteSizeText(reserve_bytes), " in reserve"));
 }
 
+// Compares a new data disk with those of the roles before it.
+void WarnOfPartOfDisk(const HostRole& data_node, const std::vector<HostRole>& roles) {
+  const std::string disk = std::filesystem::path(data_node.config.data_dir).parent_path();
+  for (const HostRole& other : roles) {
+    if (other.name == data_node.name) return;
+    if (other.config.data_dir.empty() ||
+        !MayShareDisk(DisksBeneath(disk), DisksBeneath(other.config.data_dir)))
+      continue;
+    return PrintNotice(
+        absl::StrCat("warning: ", disk, " is on the same disk as ",
+                     std::filesystem::path(other.config.data_dir).parent_path().string(),
+                     ", so they fail together and count as one."));
+  }
+}
+
 }  // namespace
+
+absl::Status CheckPortsOfRole(const HostRole& role) {
+  const std::string& metrics = role.config.metrics_listen;
+  for (const auto& [listen, flag] : PortsOfRole(role.config)) {
+    if (!IsPortTaken(listen)) continue;
+    // A role opens the port of its metrics first, so this one runs already.
+    if (role.written && (listen == metrics || metrics.empty() || IsPortTaken(metrics))) continue;
+    if (!IsPortTaken(listen)) continue;  // the role has ended just now
+    return absl::FailedPreconditionError(absl::StrCat(
+        "port ", PortIn(listen), " is in use, and ", role.name, " needs it: stop ",
+        flag == "--nfs-port" ? "the other NFS server" : "the program that `ss -ltnp` shows there",
+        flag.empty() || role.written ? "" : ", or choose another port with " + flag));
+  }
+  return absl::OkStatus();
+}
 
 absl::Status CheckHostIsFit(const HostOptions& options, const std::vector<HostRole>& roles) {
   for (const HostRole& role : roles) {
@@ -115,9 +132,13 @@ void WarnOfDoubtfulDisks(const HostOptions& options, const std::vector<HostRole>
     if (role.config.role != Role::kDataNode) continue;
     const std::string disk = std::filesystem::path(role.config.data_dir).parent_path();
     const auto [other, is_new] = disks.try_emplace(VolumeIdOf(disk), disk);
-    if (is_new || role.written) continue;
-    PrintNotice(absl::StrCat("warning: ", disk, " is on the same file system as ", other->second,
-                             ", so they fill and fail together. Is its disk mounted?"));
+    if (role.written) continue;
+    if (is_new) {
+      WarnOfPartOfDisk(role, roles);
+    } else {
+      PrintNotice(absl::StrCat("warning: ", disk, " is on the same file system as ", other->second,
+                               ", so they fill and fail together. Is its disk mounted?"));
+    }
   }
 }
 

@@ -13,7 +13,10 @@ namespace openefs::cli {
 // --no-start only the disks are checked.
 absl::Status CheckHostIsFit(const HostOptions& options, const std::vector<HostRole>& roles);
 
-// Says on standard error which new data disks look unmounted, or are one and the same.
+// The part about ports. It can pass by mistake while a role starts.
+absl::Status CheckPortsOfRole(const HostRole& role);
+
+// Says on standard error which new data disks look unmounted, or are parts of one disk.
 void WarnOfDoubtfulDisks(const HostOptions& options, const std::vector<HostRole>& roles);
 
 }  // namespace openefs::cli

@@ -9,10 +9,12 @@
 #include "cli/connection/cluster_connection.h"
 #include "cli/host/addresses.h"
 #include "cli/host/drop_in.h"
+#include "cli/host/preflight.h"
 #include "cli/host/probe.h"
 #include "cli/host/root_key_file.h"
 #include "cli/host/units.h"
 #include "common/clock.h"
+#include "common/return_if_error.h"
 #include "common/text.h"
 #include "control/nodes/port_probe.h"
 #include "control/placement/fragment_places.h"
@@ -56,6 +58,27 @@ bool DataNodeServes(const HostOptions& options, const HostRole& role) {
   return node->status() == pb::NODE_UP && node->address() == role.config.calls_advertise;
 }
 
+bool AnswersAtNfsPort(const RoleConfig& config) {
+  const std::string& host = config.nfs_listen.front();
+  return config.tunnel_only ? control::AcceptsConnections(HostPort(host, config.tunnel_port))
+                            : AskNfs(host, config.nfs_port) != NfsAnswer::kNone;
+}
+
+// Another NFS server answers as well, but a front-end reports to the cluster only once it listens.
+bool HasReportedToCluster(const HostOptions& options, const HostRole& front_end) {
+  const auto cluster = ConnectToCluster({.config = SpeakerConfig(options.config_dir, front_end)});
+  if (!cluster.ok()) return false;
+  pb::Operation operation;
+  operation.mutable_list_front_ends()->set_without_clients(true);
+  const auto listed = control::Execute(*cluster->client, kSystemGroup, std::move(operation));
+  if (!listed.ok()) return absl::IsPermissionDenied(listed.status());
+  const RoleConfig& config = front_end.config;
+  const std::string& own = config.advertise.empty() ? config.nfs_listen.front() : config.advertise;
+  return std::ranges::any_of(listed->front_ends().front_ends(), [&](const pb::FrontEnd& each) {
+    return each.az() == config.az && std::ranges::count(each.listen(), own) > 0;
+  });
+}
+
 bool Serves(const HostOptions& options, const HostRole& role) {
   switch (role.config.role) {
     case Role::kMetadata:
@@ -63,11 +86,7 @@ bool Serves(const HostOptions& options, const HostRole& role) {
     case Role::kDataNode:
       return DataNodeServes(options, role);
     case Role::kFrontend:
-      if (role.config.tunnel_only) {
-        return control::AcceptsConnections(
-            HostPort(role.config.nfs_listen.front(), role.config.tunnel_port));
-      }
-      return AskNfs(role.config.nfs_listen.front(), role.config.nfs_port) != NfsAnswer::kNone;
+      return AnswersAtNfsPort(role.config) && HasReportedToCluster(options, role);
     case Role::kControl:
       return role.config.api_listen.empty() || control::AcceptsConnections(role.config.api_listen);
   }
@@ -120,6 +139,8 @@ absl::Status RestartRoles(const HostOptions& options, const std::vector<HostRole
 absl::Status AwaitRole(const HostOptions& options, const HostRole& role) {
   const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + options.patience_s * 1'000;
   while (!Serves(options, role)) {
+    if (role.config.role == Role::kFrontend && AnswersAtNfsPort(role.config))
+      OPENEFS_RETURN_IF_ERROR(CheckPortsOfRole(role));
     const std::string why = UnitsAreMeant(options) ? WhyNotRunning(role.Unit()) : "";
     if (!why.empty()) return absl::UnavailableError(absl::StrCat(role.name, ": ", why));
     if (SystemClock::Get()->MonotonicMs() > deadline_ms) {

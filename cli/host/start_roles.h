@@ -21,7 +21,7 @@ absl::Status RestartRoles(const HostOptions& options, const std::vector<HostRole
 
 // Until the role does what it is for: a metadata node votes in every group, a data node is in the
 // cluster map, a front-end answers clients. UNAVAILABLE: it has failed, with the last line that it
-// said, or takes longer than the options allow.
+// said, or takes longer than the options allow. FAILED_PRECONDITION: another server has its port.
 absl::Status AwaitRole(const HostOptions& options, const HostRole& role);
 
 }  // namespace openefs::cli

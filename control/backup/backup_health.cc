@@ -52,8 +52,9 @@ absl::StatusOr<BackupHealth> ReadBackupHealth(metadata::RecordStore& records, ui
   }
   OPENEFS_ASSIGN_OR_RETURN(health.failed_probes, ReadStoreProbes(records, now_ms));
   for (const pb::BackupStoreProbe& probe : health.failed_probes) {
-    if (probe.volume_id() != 0 && !health.lacks_store)
-      health.store_volumes.insert(probe.volume_id());
+    if (probe.volume_id() == 0 || health.lacks_store) continue;
+    health.store_volumes.insert(probe.volume_id());
+    health.store_disks.insert(probe.disks().begin(), probe.disks().end());
   }
   std::erase_if(health.failed_probes, [](const auto& probe) { return probe.error().empty(); });
   OPENEFS_RETURN_IF_ERROR(draft.status());

@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
+#include "common/disk/physical_disks.h"
 #include "common/paths.h"
 #include "common/random.h"
 #include "common/return_if_error.h"
@@ -101,13 +102,20 @@ std::optional<std::string> StoreProber::Attempt::Poll() {
 }
 
 void StoreProber::Start(Attempt& attempt, const pb::BackupStoreTrial& trial, bool writes) {
-  const auto volume_id = std::make_shared<std::atomic<uint64_t>>(0);
-  const auto probe = [trial, writes, volume_id, root_key = root_key_, signal = worker_.signal()] {
+  const auto place = std::make_shared<std::promise<pb::BackupStoreProbe>>();
+  attempt.place = place->get_future();
+  const auto probe = [trial, writes, place, root_key = root_key_, signal = worker_.signal()] {
     const std::string& url = trial.store().location().url();
-    if (url.starts_with('/')) *volume_id = VolumeIdOf(url);  // this can hang too
+    pb::BackupStoreProbe found;
+    if (url.starts_with('/')) {  // this can hang too
+      found.set_volume_id(VolumeIdOf(url));
+      for (const std::string& disk : DisksBeneath(url)) found.add_disks(disk);
+    }
+    place->set_value(std::move(found));
     return TryStoreHere(trial, writes, root_key, signal);
   };
-  attempt = {std::async(std::launch::async, probe), ProberNowMs(), volume_id};
+  attempt.result = std::async(std::launch::async, probe);
+  attempt.started_ms = ProberNowMs();
 }
 
 absl::Status StoreProber::FollowTrial(const metadata::Record& record) {
@@ -149,7 +157,12 @@ absl::Status StoreProber::FollowCurrentStore(const std::string& id) {
   }
   if (const auto error = current_.Poll()) {
     report_.set_error(*error);
-    report_.set_volume_id(*current_.volume_id);
+    if (current_.place.valid() &&
+        current_.place.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
+      report_.clear_volume_id();
+      report_.clear_disks();
+      report_.MergeFrom(current_.place.get());
+    }
   }
   if (record.revision != store_revision_) report_.clear_error();  // it is about another location
   return absl::OkStatus();

@@ -34,7 +34,7 @@ class StoreProber {
 
     std::future<absl::Status> result;
     int64_t started_ms = 0;
-    std::shared_ptr<std::atomic<uint64_t>> volume_id;  // of a directory
+    std::future<pb::BackupStoreProbe> place;  // the volume and the disks of a directory
   };
   struct OtherStore {
     Attempt attempt;

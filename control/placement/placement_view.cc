@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
+#include "common/disk/physical_disks.h"
 #include "common/host_port.h"
 #include "datastore/client/placement.h"
 
@@ -159,6 +160,28 @@ bool PlacementView::MayShareHost(const Node& node, const Peers& peers, uint32_t 
   return holders.empty() || std::ranges::count(holders, node.machine, &Node::machine) > 0;
 }
 
+// Partitions and logical volumes of one disk are data nodes of their own. A node that does not tell
+// its disks shares none.
+bool PlacementView::SharesDisk(const Node& node, const Peers& peers) {
+  return std::ranges::any_of(peers, [&node](const Node* peer) {
+    const auto& own = node.record->disks();
+    const auto& others = peer->record->disks();
+    return peer->machine == node.machine && !own.empty() && !others.empty() &&
+           MayShareDisk(own, others);
+  });
+}
+
+// Whether the host of `peers` has a node on another disk than theirs. Without one, a second copy on
+// the same disk still protects against bad sectors.
+bool PlacementView::HasOtherDisk(const Peers& peers, bool with_room) const {
+  return std::ranges::any_of(nodes_, [&](const Node& node) {
+    const bool stays =
+        node.of_pool && !node.record->draining() && node.record->status() == pb::NODE_UP;
+    return (with_room ? node.takes : stays) && MayShareHost(node, peers, 0) &&
+           !SharesDisk(node, peers);
+  });
+}
+
 // Of `places` as many in each of the zones that have nodes that three zones make a code's promise
 // true; with fewer there is none to keep, and an even spread is the best there is.
 int PlacementView::MaxInZone(size_t places) const {
@@ -181,7 +204,10 @@ bool PlacementView::MayTake(const Node& node, const Members& members, size_t pla
 bool PlacementView::MayJoin(const Node& node, const Peers& peers, const Members& members,
                             size_t place) const {
   if (!node.takes) return false;
-  if (IsShort(members) && !has_three_zones_) return MayShareHost(node, peers, members[place]);
+  if (IsShort(members) && !has_three_zones_) {
+    return MayShareHost(node, peers, members[place]) &&
+           !(SharesDisk(node, peers) && HasOtherDisk(peers, /*with_room=*/false));
+  }
   return std::ranges::count(peers, node.host, &Node::host) == 0 &&
          InZone(node.zone, peers) < MaxInZone(members.size());
 }
@@ -189,7 +215,11 @@ bool PlacementView::MayJoin(const Node& node, const Peers& peers, const Members&
 bool PlacementView::MayKeep(const Members& members, size_t place) const {
   const Node& holder = *Find(members[place]);
   if (!holder.of_pool) return false;
-  if (IsShort(members)) return true;  // it gains its third copy first
+  if (IsShort(members)) {
+    if (has_three_zones_ || place == 0) return true;  // it gains its third copy first
+    const Peers peers = PeersOf(members, place);
+    return !SharesDisk(holder, peers) || !HasOtherDisk(peers, /*with_room=*/true);
+  }
   int before_in_zone = 0;
   for (size_t i = 0; i < place; ++i) {
     const Node* other = Find(members[i]);

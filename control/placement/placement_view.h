@@ -67,7 +67,8 @@ class PlacementView {
   bool FillsZones(size_t places) const;
 
   // Whether a node that is there may take `place` of a group, where `members` hold the others. A
-  // short group (growth.h) stays on the disks of its host until there are three zones.
+  // short group (growth.h) stays on its host until there are three zones, on different disks if it
+  // can.
   bool MayTake(const Node& node, const Members& members, size_t place) const;
 
   // Whether the holder of `place` may keep it. Of two places that must not be together the later
@@ -109,6 +110,8 @@ class PlacementView {
   Peers PeersOf(const Members& members, size_t place) const;
   bool MayJoin(const Node& node, const Peers& peers, const Members& members, size_t place) const;
   bool MayShareHost(const Node& node, const Peers& peers, uint32_t holder) const;
+  static bool SharesDisk(const Node& node, const Peers& peers);
+  bool HasOtherDisk(const Peers& peers, bool with_room) const;
   bool IsShort(const Members& members) const;
   int MaxInZone(size_t places) const;
   static int InZone(size_t zone, const Peers& peers);

@@ -1,5 +1,6 @@
 #include "absl/strings/str_cat.h"
 #include "common/cold_bucket.h"
+#include "common/disk/physical_disks.h"
 #include "control/placement/pool_room.h"
 #include "control/status/disks.h"
 #include "control/status/health_checks.h"
@@ -67,7 +68,10 @@ void HealthChecks::CheckBackups() {
 void HealthChecks::CheckBackupDisk() {
   if (hosts_.size() != 1) return;
   for (const ClusterDisk& disk : VolumesOf(seen_)) {
-    if (!seen_.backups.store_volumes.contains(disk.volume_id)) continue;
+    const std::set<std::string>& of_store = seen_.backups.store_disks;
+    const bool shares_disk =
+        !of_store.empty() && !disk.disks.empty() && MayShareDisk(of_store, disk.disks);
+    if (!shares_disk && !seen_.backups.store_volumes.contains(disk.volume_id)) continue;
     return Advise(
         absl::StrCat("The backups are on the same disk as ", disk.Name(),
                      ". They can fill it, and are lost with it."),

@@ -4,6 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/cold_bucket.h"
+#include "common/disk/physical_disks.h"
+#include "common/text.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/growth.h"
 #include "control/placement/headroom.h"
@@ -97,6 +99,22 @@ void HealthChecks::AdviseOnFillingDisks() {
                : Remedy{"df -h", "on " + disk.host + "; enlarge the volume or delete files",
                         Remedy::Need::kMetadataSpace},
            calls::FormatNodeName(disk.node));
+  }
+}
+
+// With three zones, no host has two copies of anything.
+void HealthChecks::AdviseOnSharedDisks() {
+  if (!NeedsFirstHost(map_) || HasThreeZones(map_, Pool())) return;
+  const std::vector<ClusterDisk> volumes = VolumesOf(seen_);
+  for (auto one = volumes.begin(); one != volumes.end(); ++one) {
+    const auto other = std::find_if(one + 1, volumes.end(), [&one](const ClusterDisk& disk) {
+      return disk.host == one->host && !disk.disks.empty() && !one->disks.empty() &&
+             MayShareDisk(disk.disks, one->disks);
+    });
+    if (other == volumes.end()) continue;
+    const auto shared = std::ranges::find_first_of(one->disks, other->disks);
+    return Advise(absl::StrCat(one->Name(), " and ", other->Name(), " are on the same disk (",
+                               ToValidUtf8(*shared), "), so they count as one."));
   }
 }
 

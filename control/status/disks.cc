@@ -33,6 +33,7 @@ template <typename Status>
 void MeasureDisk(const Status& status, ClusterDisk& disk) {
   if (status.capacity_bytes() == 0) return;
   disk.volume_id = status.volume_id();
+  disk.disks.assign(status.disks().begin(), status.disks().end());
   disk.total_bytes = status.capacity_bytes();
   const uint64_t used = disk.total_bytes - std::min(disk.total_bytes, status.free_bytes());
   const uint64_t most = disk.total_bytes - std::min(disk.total_bytes, status.reserve_bytes());

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "common/disk/physical_disks.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/growth.h"
 #include "control/placement/placement_view.h"
@@ -22,16 +24,47 @@ size_t CountHostsWithSlots(const pb::ClusterMap& map) {
   return hosts.size();
 }
 
-// Directories on one file system are one disk.
+// Both are statuses of nodes on one host. Nodes of earlier releases tell only their file systems.
+template <typename One, typename Other>
+bool FailTogether(const One& one, const Other& other) {
+  if (one.disks().empty() || other.disks().empty()) return one.volume_id() == other.volume_id();
+  return MayShareDisk(one.disks(), other.disks());
+}
+
+std::vector<const pb::DataNodeStatus*> WorkingHolders(const Observation& seen,
+                                                      const pb::PlacementGroup& group) {
+  std::vector<const pb::DataNodeStatus*> holders;
+  for (const NodeId id : group.node_ids()) {
+    const auto node = seen.data_nodes.find(id);
+    if (node != seen.data_nodes.end() && IsUp(seen.state.map(), id) && !node->second.failing())
+      holders.push_back(&node->second);
+  }
+  return holders;
+}
+
+// Whether each blob has a copy on every disk of its group that is up. What was written while a disk
+// was away has only one, until it is repaired.
+bool HasAllCopies(const Observation& seen) {
+  return seen.backlog.least_spare > 0 && !seen.backlog.more;
+}
+
 bool SurvivesDataDisk(const Observation& seen) {
-  const pb::ClusterMap& map = seen.state.map();
-  return std::ranges::all_of(map.placement_groups(), [&](const pb::PlacementGroup& group) {
-    std::set<uint64_t> volumes;
-    for (const NodeId id : group.node_ids()) {
-      const auto node = seen.data_nodes.find(id);
-      if (node != seen.data_nodes.end() && IsUp(map, id)) volumes.insert(node->second.volume_id());
-    }
-    return volumes.size() > 1;
+  return HasAllCopies(seen) &&
+         std::ranges::all_of(seen.state.map().placement_groups(), [&seen](const auto& group) {
+           const auto holders = WorkingHolders(seen, group);
+           return holders.size() > 1 && !FailTogether(*holders[0], *holders[1]);
+         });
+}
+
+// Whether file data outlasts the disks of `metadata`, of which a data disk can be a part.
+bool HasDataElsewhere(const Observation& seen, const pb::MetadataNodeStatus& metadata) {
+  const auto is_elsewhere = [&metadata](const pb::DataNodeStatus* holder) {
+    return !FailTogether(*holder, metadata);
+  };
+  return std::ranges::all_of(seen.state.map().placement_groups(), [&](const auto& group) {
+    const auto holders = WorkingHolders(seen, group);
+    if (HasAllCopies(seen)) return std::ranges::any_of(holders, is_elsewhere);
+    return !holders.empty() && std::ranges::all_of(holders, is_elsewhere);
   });
 }
 
@@ -43,7 +76,8 @@ bool SurvivesMetadataDisk(const Observation& seen) {
   return std::ranges::any_of(seen.metadata_nodes, [&seen](const auto& node) {
     const auto& mirror = node.second.mirror();
     return mirror.state() == pb::MetadataNodeStatus::Mirror::FOLLOWING && !mirror.shares_volume() &&
-           !IsOnUnmountedDisk(seen, mirror);
+           !IsOnUnmountedDisk(seen, mirror) &&
+           (SurvivesDataDisk(seen) || HasDataElsewhere(seen, node.second));
   });
 }
 
@@ -58,9 +92,21 @@ const char* WhatOneHostSurvives(const Observation& seen) {
              : "It does not survive the loss of that host or of a disk.";
 }
 
+// The conditions of that sentence, if it promises anything.
+std::string ConditionsOfSurvival(const Observation& seen) {
+  std::string text;
+  if (SurvivesDataDisk(seen) && !seen.unreconciled.empty())
+    text += " That is unconfirmed until reconciliation has finished.";
+  // The key usually shares the system disk with the metadata. A pod's key is in a Secret.
+  const bool has_one_key = seen.root_key.encrypts && !seen.root_key.saved && !seen.release;
+  if (has_one_key && SurvivesMetadataDisk(seen))
+    text += " Until the root key has a backup, it also needs the disk with that key.";
+  return text;
+}
+
 std::vector<HealthFinding> OneHostFindings(const Observation& seen, const Remedy& add_zones) {
-  std::vector<HealthFinding> findings = {
-      RiskNote(absl::StrCat("All data is on one host. ", WhatOneHostSurvives(seen)))};
+  std::vector<HealthFinding> findings = {RiskNote(absl::StrCat(
+      "All data is on one host. ", WhatOneHostSurvives(seen), ConditionsOfSurvival(seen)))};
   if (HostsOf(seen).size() > 1) {
     findings.push_back(
         {.text = "The other hosts store no file data and do not vote until there are three zones.",

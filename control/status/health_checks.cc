@@ -50,6 +50,7 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   CheckLimits();
   AdviseOnFillingDisks();
   AdviseOnStorage();
+  AdviseOnSharedDisks();
   AdviseOnMirror();
   CheckBackups();
   CheckBackupDisk();

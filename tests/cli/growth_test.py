@@ -9,6 +9,7 @@ import os
 import random
 import shutil
 import signal
+import socketserver
 import struct
 import subprocess
 import sys
@@ -162,6 +163,25 @@ class OneHost(Growing):
             self.add(2, ZONES[2])
             self.await_healthy(first, "safe")
         self.assert_survives_first_host(writer)
+
+    def test_another_nfs_server_is_not_taken_for_its_own(self):
+        """That server starts after the ports were checked."""
+        class AnswersNull(socketserver.BaseRequestHandler):
+            def handle(self):
+                self.request.sendall(struct.pack(">I4s5I", 0x80000018, self.request.recv(200)[4:8], 1, 0, 0, 0, 0))
+
+        first, servers = self.hosts[0], []
+
+        def start_behind_other_server(role, config):
+            if not servers:
+                servers.append(self.enterContext(socketserver.TCPServer((first.address, NFS_PORT), AnswersNull)))
+                threading.Thread(target=servers[0].serve_forever).start()
+                self.addCleanup(servers[0].shutdown)
+            join_test.Host.start(first, role, config)
+        first.start = start_behind_other_server
+        code, said, errors = first.set_up("init", *first.options(ZONES[0]), "--hosts", "1")
+        self.assertEqual((code, said), (1, ""))
+        self.assertIn(f"port {NFS_PORT} is in use, and frontend needs it: stop the other NFS server", errors[-1])
 
 
 class Faults(Growing):

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_join.h"
 #include "control/placement/growth.h"
@@ -93,6 +94,43 @@ TEST_CASE("one host mirrors to its second disk, and shares the load with its thi
   cluster.AddDisk("first", "az-a");
   cluster.Settle();
   CHECK_THAT(cluster.Layouts(), Catch::Contains("1,3") && Catch::Contains("2,3"));
+}
+
+// A host with a data node for each of `disks`, such as {"sda", "sda"} for two partitions.
+GrowingCluster OnDisks(const std::vector<std::string>& disks, bool knew_them) {
+  GrowingCluster cluster(static_cast<int>(disks.size()));
+  for (uint32_t id = 1; id <= disks.size(); ++id) cluster.Disk(id).add_disks(disks[id - 1]);
+  if (!knew_them) return cluster;
+  cluster.map.clear_placement_groups();
+  cluster.Define(Pool(), /*one_host=*/true);
+  return cluster;
+}
+
+TEST_CASE("one host keeps its two copies on different physical disks") {
+  const bool is_upgraded = GENERATE(false, true);
+  GrowingCluster cluster = OnDisks({"sda", "sda", "sdb"}, /*knew_them=*/!is_upgraded);
+  CHECK((cluster.Settle() > 0) == is_upgraded);
+  CHECK(cluster.Layouts() == "1,3 2,3");
+  CHECK(cluster.Rests());
+
+  cluster.Disk(3).set_full(true);
+  CHECK(cluster.Rests());
+  cluster.Disk(3).set_full(false);
+  cluster.Disk(1).set_status(pb::NODE_DOWN);
+  cluster.Settle();
+  CHECK(cluster.Layouts() == "2,3");
+}
+
+TEST_CASE("partitions of the only disk keep two copies, until another disk comes") {
+  GrowingCluster cluster = OnDisks({"sda", "sda"}, /*knew_them=*/true);
+  CHECK(cluster.Layouts() == "1,2");
+  CHECK(cluster.Rests());
+  cluster.AddDisk("second", "az-b").add_disks("sdb");
+  CHECK(cluster.Rests());
+  cluster.AddDisk("first", "az-a").add_disks("sdb");
+  cluster.Settle();
+  CHECK(cluster.Layouts() == "1,4 2,4");
+  CHECK(cluster.Rests());
 }
 
 TEST_CASE("disks at one loopback address are one host's") {

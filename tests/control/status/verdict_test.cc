@@ -142,6 +142,19 @@ struct Scene : Observation {
     }
     return AddStandbys(hosts - 1);
   }
+  // One host with a mirror. Its metadata node and the data nodes 4 and 5 lie on these disks.
+  Scene& PutOnDisks(const char* metadata, const char* first, const char* second) {
+    BeginOnOneHost(2);
+    metadata_nodes[1].add_disks(metadata);
+    metadata_nodes[1].set_capacity_bytes(1'000);
+    metadata_nodes[1].set_free_bytes(600);
+    data_nodes[4].add_disks(first);
+    data_nodes[5].add_disks(second);
+    auto& mirror = *metadata_nodes[1].mutable_mirror();
+    mirror.set_state(pb::MetadataNodeStatus::Mirror::FOLLOWING);
+    mirror.set_shares_volume(std::string(metadata) == second);
+    return *this;
+  }
   Scene& AddStandbys(int count) {
     for (auto& [id, leader] : leaders) {
       leader.mutable_voters()->Truncate(1);
@@ -202,6 +215,26 @@ constexpr VerdictCase kVerdictCases[] = {
      [](Scene& s) { s.BeginOnOneHost(2); }},
     {"or of a disk", "healthy, at risk", "",
      [](Scene& s) { s.BeginOnOneHost(2).data_nodes[5].set_volume_id(4); }},
+    {"any one disk, but not of the host.\n", "healthy, at risk", "",
+     [](Scene& s) { s.PutOnDisks("sda", "sdb", "sdc"); }},
+    {"any one disk", "healthy, at risk", "", [](Scene& s) { s.PutOnDisks("sda", "sda", "sdb"); }},
+    {"the metadata disk, but not of a data disk", "healthy, at risk", "",
+     [](Scene& s) { s.PutOnDisks("sda", "sdb", "sdb"); }},
+    {"are on the same disk (sdb), so they count as one", "healthy, at risk", "",
+     [](Scene& s) { s.PutOnDisks("sda", "sdb", "sdb"); }},
+    {"or of a disk", "healthy, at risk", "", [](Scene& s) { s.PutOnDisks("sda", "sda", "sda"); }},
+    {"or of a disk", "healthy, at risk", "",  // only the mirror is elsewhere
+     [](Scene& s) {
+       s.PutOnDisks("sda", "sda", "sdb").state.mutable_map()->mutable_placement_groups(0)->mutable_node_ids()->Truncate(1);
+     }},
+    {"the metadata disk, but not of a data disk", "degraded, at risk", "cluster status",
+     [](Scene& s) { s.PutOnDisks("sda", "sdb", "sdc").backlog.least_spare = 0; }},
+    {"unconfirmed until reconciliation", "degraded, at risk", "cluster status",
+     [](Scene& s) { s.PutOnDisks("sda", "sdb", "sdc").unreconciled = {4}; }},
+    {"it also needs the disk with that key", "healthy, at risk", "backup-keys",
+     [](Scene& s) { s.PutOnDisks("sda", "sdb", "sdc").root_key.encrypts = true; }},
+    {"backups are on the same disk as 10.0.0.1:datanode/5", "healthy, at risk", "set-store",
+     [](Scene& s) { s.PutOnDisks("sda", "sdb", "sdc").backups.store_disks = {"sdc"}; }},
     {"no redundancy left", "degraded, at risk", "start openefs.target",
      [](Scene& s) { s.BeginOnOneHost(2).StopData(5); }},
     {"may have lost files", "unavailable, unreadable", "token create",
