@@ -38,8 +38,8 @@ usage() {
 ./do test [OPTION...]  build, then unit tests, simulators, API clients and real Linux clients; options go to ctest
 ./do release-check     check this commit before its release, in under three hours; it resumes. See its --help
 ./do test-long [PART]  the long tests, which take more than a day: benches, upgrade, defaults, hosts, simulators,
-                       damage, runbooks, fsck, packing, guests, quotas, partition, s3, ageing, asan, tsan, fuzz, lab,
-                       kubernetes, packages, debian13, rocksdb, arm64
+                       damage, promises, runbooks, fsck, packing, guests, quotas, partition, s3, ageing, asan, tsan, fuzz,
+                       lab, kubernetes, packages, debian13, rocksdb, arm64
 ./do test-long --minutes N
                        the parts that have waited longest, as many as fit into N minutes; --list shows their order
 ./do setup [build]     install what building and testing need, or only building (dev and test do it by themselves)
@@ -150,7 +150,7 @@ thread_sanitizer() {  # [CTEST_ARGUMENT...]
   run_tests tsan tsan -C long -L '^(unit|tsan)$' -R "^($(printf '%s|' "${folders[@]}")tsan):" "$@"
 }
 
-long_parts=(benches upgrade defaults hosts simulators damage runbooks fsck packing guests quotas partition s3 ageing asan tsan fuzz lab
+long_parts=(benches upgrade defaults hosts simulators damage promises runbooks fsck packing guests quotas partition s3 ageing asan tsan fuzz lab
   kubernetes packages debian13 rocksdb arm64)
 
 long_part() {  # PART [CTEST_ARGUMENT...]
@@ -159,6 +159,7 @@ long_part() {  # PART [CTEST_ARGUMENT...]
   setup
   [[ $part != kubernetes ]] || install_missing qemu-system-x86
   [[ " packages debian13 rocksdb arm64 " != *" $part "* ]] || install_missing debootstrap file
+  [[ $part != promises ]] || install_missing btrfs-progs e2fsprogs
   [[ $part != runbooks ]] || install_missing dbus fpart rclone
   [[ $part != s3 ]] || install_missing ceph-mon ceph-osd radosgw
   case $part in

@@ -67,7 +67,8 @@ class DiskSearch {
     // Each subvolume has a device number of its own, which belongs to no block device.
     const std::string uuid = BtrfsUuidOf(path);
     if (uuid.empty()) return false;
-    if (!AddDevicesIn(sysfs_ / "fs/btrfs" / uuid / "devices", layer)) disks_.insert("btrfs " + uuid);
+    if (!AddDevicesIn(sysfs_ / "fs/btrfs" / uuid / "devices", layer))
+      disks_.insert("btrfs " + uuid);
     return true;
   }
 

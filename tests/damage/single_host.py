@@ -125,7 +125,7 @@ class SingleHost(join_test.Host):
         with subprocess.Popen(["timeout", "300", join_test.OPENEFS, *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
                               stderr=subprocess.STDOUT, env=os.environ | {"OPENEFS_CONFIG_DIR": self.path("etc")}) as process:
             with contextlib.suppress(BrokenPipeError), process.stdin:
-                process.stdin.write("recover\n")
+                process.stdin.write("replace\n" if "replace-host" in words else "recover\n")
             for line in process.stdout:
                 said += line
                 if asked := re.fullmatch(r"  openefs (\w+) --config \S+\n", line):

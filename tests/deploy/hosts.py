@@ -22,8 +22,8 @@ NET = "10.88"
 # The new root gets what a kernel gives, and a /run and /tmp of its own; then systemd takes over.
 BOOT = r"""
 set -e
-root=$1 name=$2
-mount --bind "$root" "$root"
+root=$1 name=$2 is_first=$3
+mount --rbind "$root" "$root"
 mount -t proc proc "$root/proc"
 mount -t sysfs sysfs "$root/sys"
 mount -t cgroup2 cgroup2 "$root/sys/fs/cgroup"
@@ -39,7 +39,7 @@ mkdir -p "$root/run/old"
 cd "$root"
 pivot_root . run/old
 umount -l /run/old
-rm -rf /etc/openefs /var/lib/openefs  # from the overlay alone: the machine may run an openefs of its own
+[ "$is_first" = False ] || rm -rf /etc/openefs /var/lib/openefs  # from the overlay alone: the machine may run an openefs of its own
 mount --make-rshared /  # as on a host; credentials of units need it
 hostname "$name"
 echo "$name" >/etc/hostname
@@ -99,17 +99,20 @@ class Host:
 
     def start(self):
         self.connect()
-        os.makedirs(self.cgroup, exist_ok=True)
         for name in ("up", "work", "root"):
             os.makedirs(os.path.join(self.directory, name))
         run("mount", "-t", "overlay", "overlay", "-o",
             "lowerdir=%s,upperdir=%s/up,workdir=%s/work" % (self.hosts.system, self.directory, self.directory), self.root)
+        self.boot(is_first=True)
+
+    def boot(self, is_first):
+        os.makedirs(self.cgroup, exist_ok=True)
         # Its first process is the child of unshare, which ends with it.
         enter = 'echo $$ >"$1/cgroup.procs"; shift; exec "$@"'
         self.process = subprocess.Popen(
             ["nsenter", "--net=/run/netns/" + self.net, "sh", "-c", enter, "sh", self.cgroup,
              "unshare", "-m", "-p", "-f", "-u", "-i", "-C", "--kill-child", "--propagation", "private",
-             "bash", "-c", BOOT, "boot", self.root, self.name], stdin=subprocess.DEVNULL)
+             "bash", "-c", BOOT, "boot", self.root, self.name, str(is_first)], stdin=subprocess.DEVNULL)
         self.pid = wait_for(self.first_process, self.name + " has a first process")
         wait_for(lambda: self.run("systemctl", "is-active", "--quiet", "basic.target", check=False).returncode == 0,
                  self.name + " is up")
@@ -150,14 +153,17 @@ class Host:
     def log(self):
         return self.run("journalctl", "--no-pager", "--quiet", "-o", "cat", "-u", "openefs-*", "-n", "60", check=False).stdout
 
-    def stop(self):
+    def power_off(self):
         if getattr(self, "process", None) is not None:
             self.process.kill()
             self.process.wait()
         wait_for(lambda: not self.processes(), self.name + " has ended", limit_s=20)
-        run("umount", "-l", self.root, check=False)
         for directory, _, _ in os.walk(self.cgroup, topdown=False):
             wait_for(lambda: self.removed(directory), directory + " is empty", limit_s=20)
+
+    def stop(self):
+        self.power_off()
+        run("umount", "-l", self.root, check=False)
         run("ip", "netns", "delete", self.net, check=False)
 
     @staticmethod
