@@ -96,7 +96,10 @@ void NodeSweeps::Advance(NodeId id, std::optional<uint16_t> next_group) {
 
 std::set<uint64_t> NodeSweeps::CheckedMarks() const {
   std::set<uint64_t> marks;
-  for (const auto& [id, node] : progress_->nodes()) marks.insert(node.checked_mark());
+  for (const auto& [id, node] : progress_->nodes()) {
+    const bool is_in_first_run = node.checked_mark() == 0 && node.sweep().mark() == 0;
+    marks.insert(is_in_first_run ? FirstRunMark(id) : node.checked_mark());
+  }
   marks.erase(0);
   return marks;
 }

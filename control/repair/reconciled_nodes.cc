@@ -25,12 +25,14 @@ uint64_t LossMark(NodeId node, const pb::DataNodeStatus& status) {
 }
 
 bool IsReconciled(const std::set<uint64_t>& marks, NodeId node, const pb::DataNodeStatus& status) {
-  const auto is_checked = [&](uint64_t mark) { return mark == 0 || marks.contains(mark); };
-  if (is_checked(LossMark(node, status))) return true;
+  const uint64_t mark = LossMark(node, status);
+  if (mark == 0 || marks.contains(mark)) return true;
   // An old image of the disk names an earlier run, whose mark has been replaced.
   const pb::CleanStop& stop = status.clean_stop();
-  return status.has_clean_stop() && status.corrupt_blocks() == 0 &&
-         is_checked(MarkOfRun(node, stop.restart_id(), stop.corrupt_blocks()));
+  if (!status.has_clean_stop() || status.corrupt_blocks() != 0) return false;
+  const uint64_t stopped = MarkOfRun(node, stop.restart_id(), stop.corrupt_blocks());
+  return stopped != 0 ? marks.contains(stopped)
+                      : marks.empty() || marks.contains(FirstRunMark(node));
 }
 
 absl::StatusOr<std::set<uint64_t>> ReadReconciledMarks(metadata::RecordStore& records) {

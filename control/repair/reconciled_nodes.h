@@ -14,6 +14,8 @@ namespace openefs::control {
 
 // Changes whenever the node may have lost fragments. 0: it never has.
 uint64_t LossMark(NodeId node, const pb::DataNodeStatus& status);
+// Is recorded for as long as a node is known to be in its store's first run, whose loss mark is 0.
+inline uint64_t FirstRunMark(NodeId node) { return node; }
 // Whether all that the node lacks is known. A clean restart does not change that.
 bool IsReconciled(const std::set<uint64_t>& marks, NodeId node, const pb::DataNodeStatus& status);
 

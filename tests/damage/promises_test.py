@@ -357,7 +357,10 @@ class OlderImages(Trials):
         host.systemctl("start", "openefs.target")
         self.writers.await_progress(50)
         self.await_promise(ANY_DISK)
-        self.cut_power(host)
+        if is_running:
+            self.cut_power(host)
+        else:
+            host.systemctl("stop", "openefs.target")
         self.disks[name].restore_image()
         host.systemctl("start", "openefs.target")
         if name == "data":
@@ -373,7 +376,7 @@ class OlderImages(Trials):
             host.paste(status["next_command"])
 
     def go_back_on_data_disk(self, choose, is_running):
-        self.go_back(choose, lambda host, name: ["data", {"disk1": "disk2", "disk2": "disk1"}[name]], is_running)
+        self.go_back(choose, lambda host, name: [{"disk1": "disk2", "disk2": "disk1"}[name], "data"], is_running)
 
     @trial(ANY_DISK)
     def test_the_metadata_disk_of_a_stopped_host(self):

@@ -574,4 +574,17 @@ TEST_CASE_METHOD(WideCompareFixture,
   CHECK_FALSE(Reconciled(1));
 }
 
+TEST_CASE_METHOD(WideCompareFixture, "compare: an image from a store's first stop is old too") {
+  first.restart_id = 0;
+  Pass();
+  first.restart_id = 2'000;
+  first.reported.mutable_clean_stop()->set_restart_id(0);
+  CHECK(Reconciled(1));
+  job.clock.AdvanceMs(60'000);
+  Pass();
+  CHECK(Reconciled(1));
+  first.restart_id = 3'000;
+  CHECK_FALSE(Reconciled(1));
+}
+
 }  // namespace openefs::control
