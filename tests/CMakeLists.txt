@@ -211,6 +211,9 @@ if(NOT OPENEFS_SANITIZE)
     ${python} ${damage}/flipped_bits_test.py $<TARGET_FILE:openefs> -v Killed Salvage)
   system_test("cli: lost and full disks" ${waiting_slots} 600 ${python} ${damage}/disks_test.py $<TARGET_FILE:openefs> -v
     -k abandoned_mirror -k disk_returns -k another_program_fills_the_only_disk)
+  system_test("cli: the mirror" ${waiting_slots} 600 ${python} ${damage}/mirror_test.py $<TARGET_FILE:openefs> -v
+    -k takes_the_mirror_again -k mirror_is_late -k a_bit_in_every_file -k takes_over)
+  long_test("damage: the mirror" ${scaled} ${python} ${damage}/mirror_test.py $<TARGET_FILE:openefs> -v)
   long_test("damage: flipped bits" env OPENEFS_OFFSETS=10 ${scaled} ${python} ${damage}/flipped_bits_test.py $<TARGET_FILE:openefs> -v)
   long_test("damage: lost and full disks" ${scaled} ${python} ${damage}/disks_test.py $<TARGET_FILE:openefs> -v)
   system_test("cli: promises of status" ${waiting_slots} 600 ${python} ${damage}/promises_test.py $<TARGET_FILE:openefs> -v Sentences Quick)

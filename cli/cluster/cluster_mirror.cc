@@ -21,12 +21,12 @@
 #include "common/clock.h"
 #include "common/config/print_role_config.h"
 #include "common/config/replace_keys.h"
+#include "common/disk/physical_disks.h"
 #include "common/files.h"
 #include "common/log.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
 #include "common/text_file.h"
-#include "metadata/mirror/mirror_copy.h"
 
 namespace openefs::cli {
 namespace {
@@ -51,15 +51,22 @@ absl::StatusOr<std::string> WantedMirror(const MirrorOptions& options,
   const std::string& present = FindHostRole(roles, Role::kMetadata)->config.mirror_dir;
   if (options.disk.empty()) {
     const bool moves = now.state() == MirrorState::FAILING || now.shares_volume();
-    std::string chosen = moves || present.empty() ? ChooseMirrorDirectory(roles, present) : present;
+    std::string chosen =
+        moves || present.empty() ? ChooseMirrorDirectory(roles, now.directory()) : now.directory();
     if (chosen.empty()) return absl::FailedPreconditionError("this host has no data disk");
     return chosen;
   }
   std::error_code unknown;
   const std::string disk = std::filesystem::weakly_canonical(options.disk, unknown);
   for (const HostRole& role : roles) {
-    if (role.config.role == Role::kDataNode && LiesIn(role.config.data_dir, disk))
-      return MirrorDirectoryOn(role.config);
+    if (role.config.role != Role::kDataNode || !LiesIn(role.config.data_dir, disk)) continue;
+    const std::string& own = FindHostRole(roles, Role::kMetadata)->config.data_dir;
+    if (now.state() == MirrorState::FOLLOWING && !now.shares_volume() &&
+        MayShareDisk(DisksBeneath(role.config.data_dir), DisksBeneath(own))) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("--disk ", options.disk, ": it would be lost together with ", own));
+    }
+    return MirrorDirectoryOn(role.config);
   }
   return absl::InvalidArgumentError(
       absl::StrCat("--disk ", options.disk, ": no data node of this host is there"));
@@ -91,9 +98,12 @@ absl::Status AwaitMirror(const HostOptions& host, const HostRole& metadata) {
     const MirrorState mirror = node.ok() ? node->mirror() : MirrorState();
     const bool is_new = mirror.directory() == metadata.config.mirror_dir;
     if (is_new && mirror.state() == MirrorState::FOLLOWING) return absl::OkStatus();
-    if (is_new && mirror.state() == MirrorState::COPYING)
+    if ((is_new && mirror.state() == MirrorState::COPYING) ||
+        mirror.replacement() == metadata.config.mirror_dir)
       deadline_ms = clock.MonotonicMs() + host.patience_s * 1'000;
     if (clock.MonotonicMs() > deadline_ms) {
+      if (!mirror.moved_because().empty())
+        return absl::UnavailableError("the mirror fails in " + mirror.moved_because());
       return absl::UnavailableError(is_new ? "the mirror fails: " + mirror.problem()
                                            : "the metadata node has not restarted with the mirror");
     }
@@ -117,16 +127,11 @@ absl::Status SetUpMirror(const MirrorOptions& options) {
   const std::string before = metadata.config.mirror_dir;
   OPENEFS_ASSIGN_OR_RETURN(metadata.config.mirror_dir, WantedMirror(options, roles, node.mirror()));
   const std::filesystem::path wanted(metadata.config.mirror_dir);
-  if (wanted != node.mirror().directory() ||
+  if (wanted != before || wanted != node.mirror().directory() ||
       VolumeIdOf(wanted.parent_path()) != node.mirror().volume_id() ||
       node.mirror().state() == MirrorState::FAILING)
     OPENEFS_RETURN_IF_ERROR(ConfigureMirror(options.host, metadata));
   OPENEFS_RETURN_IF_ERROR(AwaitMirror(options.host, metadata));
-  // Nothing keeps it current any more. Its disk may be the one that has failed.
-  if (before != metadata.config.mirror_dir && before.ends_with(MirrorDirectoryOn({})))
-    ::openefs::metadata::RemoveMirrorCopies({0, "", nullptr, "", before}, "",
-                                            /*keeps_complete=*/false)
-        .IgnoreError();
   SafePrintf("the metadata is mirrored in %s\n", metadata.config.mirror_dir);
   return absl::OkStatus();
 }

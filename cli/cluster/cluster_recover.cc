@@ -1,6 +1,7 @@
 // `openefs cluster recover`: revives metadata groups without a quorum from this host's replicas,
 // after mending those if they are damaged.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <map>
 #include <memory>
@@ -24,6 +25,7 @@
 #include "cli/output/table.h"
 #include "common/assign_or_return.h"
 #include "common/helm_release.h"
+#include "common/host_port.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
 #include "control/audit/pending_events.h"
@@ -110,39 +112,56 @@ void PrintReplicaChoice(NodeId self, const metadata::SurvivingReplica& own,
   table.Print();
 }
 
-// Empty: nothing speaks against recovering from `own`.
-std::string ObjectionTo(NodeId self, const metadata::SurvivingReplica& own,
-                        const PeerReplicas& peers) {
+bool IsUsable(const pb::MetadataNodeStatus::Group& peer) {
+  return peer.rebuild().empty() && peer.term() != 0;
+}
+
+bool HasQuorumOnceStarted(NodeId self, const metadata::SurvivingReplica& own,
+                          const PeerReplicas& peers) {
   const auto usable = [&](NodeId node) {
-    if (node == self) return own.quarantine.empty();
-    return peers.contains(node) && peers.at(node).rebuild().empty() && peers.at(node).term() != 0;
+    return node == self ? own.quarantine.empty() : peers.contains(node) && IsUsable(peers.at(node));
   };
   const auto has_quorum = [&](const std::vector<NodeId>& voters) {
     return voters.empty() || 2 * absl::c_count_if(voters, usable) > std::ssize(voters);
   };
-  if (has_quorum(own.members.voters) && has_quorum(own.members.voters_outgoing)) {
-    return "the group has a quorum once this node is started";
-  }
+  return has_quorum(own.members.voters) && has_quorum(own.members.voters_outgoing);
+}
+
+// A standby gets a sole voter's entries before they are on that voter's disks. Only those that it
+// knows to be committed were acknowledged.
+bool IsNewer(NodeId node, const pb::MetadataNodeStatus::Group& peer,
+             const metadata::SurvivingReplica& own) {
+  if (absl::c_linear_search(peer.standbys(), node) && peer.voters_outgoing().empty())
+    return std::max(peer.commit_index(), peer.applied_index()) > own.last_index;
+  return peer.last_index() > own.last_index || peer.time_ms() > own.last_change_ms;
+}
+
+// 0: no peer has a better replica than `own`.
+NodeId FindBetterReplica(const metadata::SurvivingReplica& own, const PeerReplicas& peers) {
   for (const auto& [node, peer] : peers) {
     if (peer.time_ms() == 0) continue;
-    const bool newer = peer.last_index() > own.last_index || peer.time_ms() > own.last_change_ms;
-    if (usable(node) == usable(self) ? newer : usable(node)) {
-      return absl::StrCat("node ", node, " has a better replica, so run this command there");
-    }
+    if (IsUsable(peer) == own.quarantine.empty() ? IsNewer(node, peer, own) : IsUsable(peer))
+      return node;
   }
-  return "";
+  return 0;
 }
+
+struct Review {
+  bool force = false;
+  bool is_repaired = false;  // just now, so it cannot go on as it is
+  NodeId better = 0;         // the result: the node that should recover the group
+};
 
 // Prints the group's replicas and what recovery would lose. An error says why it is skipped.
 absl::Status ReviewGroup(const metadata::OfflineRecovery& node, GroupId group,
-                         const PeerReplicas& peers, bool force) {
+                         const PeerReplicas& peers, Review& review) {
   if (!absl::c_linear_search(node.Groups(), group)) {
     return absl::NotFoundError("this node has no replica of it");
   }
   for (const auto& [id, peer] : peers) {
     if (peer.is_leader()) return absl::AbortedError(absl::StrCat("node ", id, " leads it"));
   }
-  const absl::StatusOr<metadata::SurvivingReplica> own = node.Inspect(group);
+  absl::StatusOr<metadata::SurvivingReplica> own = node.Inspect(group);
   if (absl::IsDataLoss(own.status())) {
     return absl::DataLossError(
         absl::StrCat(own.status().message(), ". If no node has an intact replica, add --salvage"));
@@ -150,10 +169,18 @@ absl::Status ReviewGroup(const metadata::OfflineRecovery& node, GroupId group,
   if (!own.ok()) return own.status();
   if (own->last_index == 0) return absl::NotFoundError("this node's replica is empty");
   const NodeId self = node.identity().node_id();
+  const bool needs_no_other = own->members.Voters() == std::vector{self} || peers.empty();
+  if (review.is_repaired) own->quarantine.clear();
   PrintReplicaChoice(self, *own, peers);
-  if (const std::string objection = ObjectionTo(self, *own, peers); !objection.empty() && !force) {
-    return absl::AbortedError(objection + " (--force overrides this)");
+  std::string objection;
+  if (HasQuorumOnceStarted(self, *own, peers) && !(review.is_repaired && needs_no_other)) {
+    objection = "the group has a quorum once this node is started";
+  } else if (const NodeId better = FindBetterReplica(*own, peers); better != 0) {
+    objection = absl::StrCat("node ", better, " has a better replica, so run this command there");
+    review.better = better;
   }
+  if (!objection.empty() && !review.force)
+    return absl::AbortedError(objection + " (--force overrides this)");
   std::printf("  may be lost: changes to %s after %s, and any that only other replicas have\n",
               group == kSystemGroup ? "file systems, keys, policies and nodes" : "files",
               ChangeTimeText(own->last_change_ms).c_str());
@@ -206,6 +233,22 @@ void PrintStepsOfCluster() {
       "     them until you decide (docs/operators/recovery.md).");
 }
 
+// The node is repaired, but a peer has more of some groups.
+void PrintStepsOfBetterPeers(const replication::Identity& identity,
+                             const std::map<NodeId, std::vector<GroupId>>& groups_by_peer) {
+  std::puts("Next:");
+  for (const auto& [peer, groups] : groups_by_peer) {
+    const pb::ReplicaMember* const member = identity.Find(peer);
+    SafePrintf(
+        "  On %s, which has later changes, run `systemctl stop openefs-metadata && openefs cluster "
+        "recover --group %s`\n  and then `systemctl restart openefs.target`.\n",
+        HostIn(member == nullptr ? "" : member->address()), absl::StrJoin(groups, " --group "));
+  }
+  std::puts(
+      "  On this host, then run `systemctl restart openefs.target`. This node gets those changes "
+      "from there.");
+}
+
 // The audit log may be in a group that has no quorum, so the event waits for the node to start.
 absl::Status RecoverAndAudit(metadata::OfflineRecovery& node, const RoleConfig& config,
                              const std::vector<GroupId>& groups, bool force) {
@@ -251,18 +294,23 @@ absl::Status RunRecover(const RecoverOptions& options) {
   auto peers = SurveyPeers(*config, node->identity());
   if (!peers.ok()) return peers.status();
   std::vector<GroupId> chosen;
+  std::map<NodeId, std::vector<GroupId>> left_to_peers;
   for (const GroupId group : options.groups.empty() ? node->Groups() : options.groups) {
     if (absl::c_linear_search(chosen, group)) continue;
     std::printf("group %u%s\n", group, group == kSystemGroup ? " (system)" : "");
-    const absl::Status fit = ReviewGroup(
-        *node, group, (*peers)[group],
-        options.force || (repair.to_recover.contains(group) && (*peers)[group].empty()));
+    Review review{.force = options.force, .is_repaired = repair.to_recover.contains(group)};
+    const absl::Status fit = ReviewGroup(*node, group, (*peers)[group], review);
     if (fit.ok()) {
       chosen.push_back(group);
     } else {
       SafePrintf("  skipped: %s\n", std::string(fit.message()));
+      if (review.is_repaired && review.better != 0) left_to_peers[review.better].push_back(group);
     }
     std::fflush(stdout);
+  }
+  if (chosen.empty() && !left_to_peers.empty()) {
+    PrintStepsOfBetterPeers(node->identity(), left_to_peers);
+    return absl::OkStatus();
   }
   if (chosen.empty() && IsEmptyNode(*node)) {
     return absl::FailedPreconditionError(
@@ -282,9 +330,20 @@ absl::Status RunRecover(const RecoverOptions& options) {
       "instead.\n",
       config->node_id, chosen.size() == 1 ? "" : "s", absl::StrJoin(chosen, ", ").c_str());
   if (options.dry_run) return absl::OkStatus();
-  if (!options.yes) OPENEFS_RETURN_IF_ERROR(ConfirmByTyping("recover"));
+  // A repair has been confirmed, and nothing is erased unseen if every peer has answered.
+  const PeerReplicas& answered = (*peers)[kSystemGroup];
+  const bool is_settled =
+      repair.was_needed && !options.force &&
+      absl::c_all_of(node->identity().members(), [&answered](const auto& member) {
+        return member.second.removed() || answered.contains(member.first);
+      });
+  if (!options.yes && !is_settled) OPENEFS_RETURN_IF_ERROR(ConfirmByTyping("recover"));
   OPENEFS_RETURN_IF_ERROR(RecoverAndAudit(*node, *config, chosen, options.force));
-  repair.has_peers ? PrintStepsOfCluster() : PrintStepsOfSingleHost(*config);
+  if (!left_to_peers.empty()) {
+    PrintStepsOfBetterPeers(node->identity(), left_to_peers);
+  } else {
+    repair.has_peers && !is_settled ? PrintStepsOfCluster() : PrintStepsOfSingleHost(*config);
+  }
   return absl::OkStatus();
 }
 
@@ -304,8 +363,8 @@ void AddClusterRecoverCommand(CLI::App& cluster, int* exit_code) {
   recover->add_option("--group", options->groups, "Only these groups (default: all that need it)");
   recover->add_flag("--dry-run", options->dry_run, "Only show the replicas and what may be lost");
   recover->add_flag("--force", options->force,
-                    "Use this replica even if a better one or a quorum seems to exist, or the "
-                    "disk of its mirror is missing");
+                    "Use this replica even if a better one or a quorum seems to exist, or a "
+                    "missing disk may have later changes");
   recover->add_flag("--yes", options->yes, "Do not ask for confirmation");
   recover->callback([options, exit_code] {
     SetLogLevel(LogLevel::kError);

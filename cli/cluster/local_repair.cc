@@ -4,12 +4,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "cli/host/data_directories.h"
 #include "cli/input/confirm.h"
 #include "cli/output/safe_printf.h"
 #include "common/return_if_error.h"
@@ -22,7 +24,13 @@ absl::Status BecomeOwnerOfNode(const RoleConfig& config, bool creates_directory)
   const std::string& directory = config.data_dir;
   struct stat owner {};
   const bool is_formatted = ::stat((directory + "/STORE").c_str(), &owner) == 0;
-  const bool has_mirror = !is_formatted && ::stat(config.mirror_dir.c_str(), &owner) == 0;
+  const bool has_mirror =
+      !is_formatted &&
+      std::ranges::any_of(metadata::PlacesOfMirror({.mirror_directory = config.mirror_dir},
+                                                   DataDirectoriesBeside(config)),
+                          [&owner](const metadata::NodeFiles& place) {
+                            return ::stat(place.mirror_directory.c_str(), &owner) == 0;
+                          });
   if ((is_formatted || !has_mirror) && ::stat(directory.c_str(), &owner) != 0)
     return absl::OkStatus();
   if (owner.st_uid == ::geteuid()) return absl::OkStatus();
@@ -43,17 +51,15 @@ absl::StatusOr<LocalRepair> RepairLocalNode(const RoleConfig& config, const Root
                                             const LocalRepairOptions& options) {
   auto repair = metadata::NodeRepair::Examine(
       {config.node_id, config.cluster_id, root_key, config.data_dir, config.mirror_dir},
-      options.salvage);
+      DataDirectoriesBeside(config), options.salvage);
   if (!repair.ok()) return repair.status();
   LocalRepair result{!repair->problems().empty(), repair->has_peers(), {}};
   if (!result.was_needed) return result;
   for (const std::string& problem : repair->problems()) SafePrintf("damaged: %s\n", problem);
-  if (repair->lacks_mirror_disk() && !result.has_peers && !options.force && !options.dry_run) {
+  if (!repair->objection().empty() && !options.force) {
     std::fflush(stdout);
-    return absl::FailedPreconditionError(
-        absl::StrCat("the disk of the mirror ", config.mirror_dir,
-                     " is not mounted. Mount it and repeat this command, or add --force to give "
-                     "up the changes that only it has"));
+    if (!options.dry_run) return absl::FailedPreconditionError(repair->objection());
+    SafePrintf("refused: %s\n", repair->objection());
   }
   SafePrintf("\n%s\n%s %s\n", repair->DescribeMirror(),
              options.salvage

@@ -16,7 +16,7 @@ struct LocalRepairOptions {
   bool salvage = false;
   bool dry_run = false;
   bool yes = false;
-  bool force = false;  // also while the disk of the mirror is missing
+  bool force = false;  // also if a disk that is missing may have later changes
 };
 
 struct LocalRepair {

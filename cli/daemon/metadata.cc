@@ -8,6 +8,7 @@
 #include "cli/daemon/readiness_checks.h"
 #include "cli/daemon/role_process.h"
 #include "cli/daemon/shutdown.h"
+#include "cli/host/data_directories.h"
 #include "cli/host/node_location.h"
 #include "cli/input/command.h"
 #include "common/calls/channel.h"
@@ -87,6 +88,7 @@ class MetadataRole final : public RunningRole {
     ballast_.emplace(config.data_dir, config.reserve_bytes, kMetadataBallastBytes);
     options.reserve_bytes = ballast_->remaining_reserve();
     options.mirror_directory = config.mirror_dir;
+    options.data_directories = [config] { return DataDirectoriesBeside(config); };
     options.on_restart_needed = [this] {
       if (!wants_restart_.exchange(true)) RequestShutdown();
     };

@@ -37,13 +37,6 @@ std::string Writable(const std::string& directory) {
   return directory.starts_with(HostOptions().data_dir + "/") ? "" : AlwaysWritable(directory);
 }
 
-// The metadata node starts also without the disk of its mirror.
-std::string MirrorWritable(const std::string& mirror) {
-  if (mirror.empty()) return "";
-  return absl::StrCat("[Service]\nReadWritePaths=\"-", fs::path(mirror).parent_path().string(),
-                      "\"\n");
-}
-
 // Data nodes and front-ends need neither the root key nor the others' private keys. All roles run
 // as one user, so each of the two has another group too: then the kernel keeps it out of the
 // others' memory and /proc. Of the configuration's directory it sees its own file, its certificate,
@@ -81,7 +74,6 @@ absl::Status WriteDropIn(const HostOptions& options, const HostRole& role) {
   if (!HasUnits(options)) return absl::OkStatus();
   const std::string text = absl::StrCat(
       Writable(role.config.data_dir), AlwaysWritable(role.config.index_dir),
-      MirrorWritable(role.config.mirror_dir),
       Writable(fs::path(role.config.members_file).parent_path()), WithoutSecrets(options, role));
   if (text.empty()) return RemoveDropIn(options, role);
   return WriteUnitFile(PathOf(role), text);

@@ -10,7 +10,7 @@
 namespace openefs::cli {
 
 std::string MirrorDirectoryOn(const RoleConfig& data_node) {
-  return data_node.data_dir + "/metadata-mirror";
+  return data_node.data_dir + metadata::kMirrorSubdirectory;
 }
 
 std::string ChooseMirrorDirectory(const std::vector<HostRole>& roles, const std::string& avoided) {

@@ -10,6 +10,7 @@
 #include "cli/connection/role_certificate.h"
 #include "cli/daemon/shutdown.h"
 #include "cli/host/earlier_host.h"
+#include "cli/host/host_mirror.h"
 #include "cli/input/command.h"
 #include "cli/kubernetes/block_volumes.h"
 #include "cli/kubernetes/cluster_record.h"
@@ -65,7 +66,12 @@ std::string ClusterOfPodDisks(const PodOptions& options) {
 
 absl::StatusOr<std::string> FindPodMirror(const PodOptions& options,
                                           const std::string& cluster_id) {
-  return metadata::FindMirrorCopy({1, cluster_id, nullptr, "", PodMirrorDirectory(options)});
+  absl::StatusOr<std::string> copy;
+  for (size_t nth = 0; nth < options.disks.size() && !copy.ok(); ++nth) {
+    copy = metadata::FindMirrorCopy(
+        {1, cluster_id, nullptr, "", MirrorDirectoryOn(NewPodDataNode(options, "", nth).config)});
+  }
+  return copy;
 }
 
 // For a pod whose data disks have outlived both its metadata and the record.

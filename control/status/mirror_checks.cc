@@ -59,9 +59,14 @@ void HealthChecks::CheckStores(const std::string& who, const std::string& where,
   const size_t before = findings_.size();
   if (mirror.state() == MirrorReport::FAILING) {
     Add(Health::kDegraded, DataSafety::kAtRisk,
-        absl::StrCat(what, " fails: ", mirror.problem(), "."),
-        {kMirrorCommand,
-         where + ", unless its disk can be mounted or freed; it takes another disk"});
+        absl::StrCat(what, " fails: ", mirror.problem(), ". ",
+                     mirror.replacement().empty()
+                         ? "It resumes by itself, there or on another data disk."
+                         : absl::StrCat("A new one is being made in ",
+                                        ToValidUtf8(mirror.replacement()), ".")),
+        mirror.replacement().empty()
+            ? Remedy{"dmesg", where + "; mount, free or replace that disk, or add one"}
+            : Remedy{});
   } else if (IsOnUnmountedDisk(seen_, mirror)) {
     Add(Health::kDegraded, DataSafety::kAtRisk, what + " is on a disk that is no longer mounted.",
         {kMirrorCommand, where + "; it restarts the metadata node"});
@@ -89,17 +94,15 @@ void HealthChecks::AdviseOnMirror() {
         node.max_rules() < metadata::kKnownRules)
       continue;
     const MirrorReport& mirror = node.mirror();
-    const bool has_other_disk = std::ranges::any_of(seen_.data_nodes, [&](const auto& each) {
-      return each.second.volume_id() != mirror.volume_id();
-    });
     if (mirror.state() == MirrorReport::NONE) {
       Advise(
           "The metadata has one copy, so one bad sector can stop every file system.",
           {kMirrorCommand, "it keeps a second one on a data disk, and restarts the metadata node"});
-    } else if (mirror.shares_volume() && has_other_disk && hosts_.size() == 1) {
+    } else if (!mirror.moved_because().empty()) {
       Advise(
-          "The metadata and its mirror are on the same disk.",
-          {kMirrorCommand, "it moves the mirror to another disk, and restarts the metadata node"});
+          absl::StrCat("The mirror of the metadata has moved to ", ToValidUtf8(mirror.directory()),
+                       ". It had failed in ", mirror.moved_because(), "."),
+          {kMirrorCommand, "it makes the new disk the first choice"});
     }
   }
 }

@@ -1,300 +1,193 @@
 #include "metadata/mirror/mirror.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
-#include <filesystem>
-#include <system_error>
+#include <chrono>
+#include <thread>
+#include <tuple>
 
-#include "absl/strings/str_cat.h"
-#include "common/assign_or_return.h"
-#include "common/files.h"
 #include "common/log.h"
-#include "common/return_if_error.h"
+#include "common/paths.h"
 #include "common/text.h"
-#include "metadata/schema/blobs.h"
+#include "metadata/mirror/witness.h"
 
 namespace openefs::metadata {
 namespace {
 
-// What the loss of the node's disk loses. Each write costs the data disk a sync.
-constexpr int64_t kMirrorFollowMs = 200;
+using Duty = DiskMirror::Duty;
+using DiskReport = DiskMirror::Report;
+
 constexpr int64_t kMirrorTendMs = 500;
-constexpr int64_t kMirrorRetryMs = 3'000;
-// A new copy also replaces one that has rotted, and drops deleted rows and old keys.
-constexpr int64_t kMirrorRenewMs = int64_t{24} * 3'600'000;
-// After a copy, so many times its duration pass before the next one.
-constexpr int64_t kRestPerCopyTime = 4;
-// A log is renewed at a quarter of the stores' size, which bounds both the copying per entry and
-// the replay. Small stores wait for this size, or for less on a small disk.
-constexpr uint64_t kLeastMirrorLogBytes = uint64_t{256} << 20;
-constexpr uint64_t kRoomBesideCopyBytes = uint64_t{160} << 20;
-
-uint64_t VolumeOf(const std::string& path) {
-  struct stat found {};
-  return ::stat(path.c_str(), &found) == 0 ? found.st_dev : 0;
-}
-
-bool CannotGoOn(const absl::Status& status) {
-  return absl::IsOutOfRange(status) || absl::IsAborted(status);
-}
+// A start waits for the first rounds.
+constexpr int64_t kMirrorStartingMs = 20;
+constexpr int kMirrorQuickRounds = 50;
+constexpr int64_t kListDisksMs = 5'000;
+// A disk that recovers within this time keeps the mirror, which saves a new copy.
+constexpr int64_t kLeaveDiskAfterMs = 5'000;
+// For so long, a disk that was given up comes after all others.
+constexpr int64_t kAvoidDiskMs = 600'000;
 
 }  // namespace
 
 void Mirror::Start() {
-  {
-    const MutexLock lock(mu_);
-    progress_.in_step_ms = clock_.MonotonicMs();
-  }
-  follower_.Start("meta-mirror", 0, [this] { return Follow() ? kMirrorFollowMs : 0; });
-  builder_.Start("meta-copy", 0, [this] {
+  Tend();
+  tender_.Start("meta-mirrors", 0, [this, quick_rounds = kMirrorQuickRounds]() mutable {
     Tend();
-    return kMirrorTendMs;
+    quick_rounds = std::max(quick_rounds - 1, 0);
+    return quick_rounds > 0 ? kMirrorStartingMs : kMirrorTendMs;
   });
 }
 
+void Mirror::AwaitCopy(int64_t timeout_ms) const {
+  const auto is_settled = [this] {
+    const MutexLock lock(mu_);
+    const Reports all = reports();
+    const auto may_follow = [](const DiskReport& disk) {
+      return !disk.is_examined || (disk.has_copy && disk.problem.ok());
+    };
+    return !is_needed_ || std::ranges::any_of(all, &DiskReport::is_in_step) ||
+           (!all[target_].problem.ok() && std::ranges::none_of(all, may_follow));
+  };
+  const int64_t end_ms = source_.clock->MonotonicMs() + timeout_ms;
+  while (!is_settled() && source_.clock->MonotonicMs() < end_ms)
+    std::this_thread::sleep_for(std::chrono::milliseconds(kMirrorStartingMs));
+}
+
 void Mirror::Stop() {
-  constexpr int kLastWrites = 16;
-  if (!follower_.Stop()) return;
-  for (int i = 0; i < kLastWrites && !Follow();) ++i;
-  builder_.Stop();
+  tender_.Stop();
+  std::vector<Disk> disks;
+  const MutexLock lock(mu_);
+  is_needed_ = false;
+  disks.swap(disks_);
 }
 
 // ---- what others see
 
-Mirror::Progress Mirror::progress() const {
-  const MutexLock lock(mu_);
-  return progress_;
+Mirror::Reports Mirror::reports() const {
+  Reports all;
+  for (const Disk& disk : disks_) all.push_back(disk.mirror->report());
+  return all;
 }
 
 pb::MetadataNodeStatus::Mirror Mirror::Status() const {
   using Report = pb::MetadataNodeStatus::Mirror;
-  const Progress now = progress();
   Report report;
-  if (!now.is_needed) return report;
-  const absl::Status& problem = now.renewing.ok() ? now.following : now.renewing;
-  report.set_state(!problem.ok()      ? Report::FAILING
-                   : !now.is_verified ? Report::COPYING
-                                      : Report::FOLLOWING);
-  report.set_directory(source_.files.mirror_directory);
-  report.set_problem(ToValidUtf8(std::string(problem.message())));
-  if (!now.copy.empty()) report.set_lag_ms(clock_.MonotonicMs() - now.in_step_ms);
-  report.set_volume_id(now.volume_id);
-  report.set_shares_volume(now.shares_volume);
-  for (const std::string& path : now.replaced) report.add_replaced(path);
+  const MutexLock lock(mu_);
+  if (!is_needed_) return report;
+  const Reports all = reports();
+  const DiskReport& target = all[target_];
+  DiskReport shown = std::ranges::max(all, {}, [&target](const DiskReport& disk) {
+    return std::tuple(disk.IsSound(), disk.is_in_step, disk.directory == target.directory);
+  });
+  const bool has_moved = !left_.problem.ok() && left_.directory != shown.directory;
+  if (has_moved && shown.IsSound()) {
+    report.set_moved_because(
+        ToValidUtf8(left_.directory + ": " + std::string(left_.problem.message())));
+  } else if (has_moved && shown.problem.ok() && !shown.has_copy) {
+    shown = left_;
+  }
+  if (shown.directory != target.directory && target.problem.ok())
+    report.set_replacement(target.directory);
+  report.set_state(!shown.problem.ok() ? Report::FAILING
+                   : shown.IsSound()   ? Report::FOLLOWING
+                                       : Report::COPYING);
+  report.set_directory(shown.directory);
+  report.set_problem(ToValidUtf8(std::string(shown.problem.message())));
+  if (shown.has_copy) report.set_lag_ms(source_.clock->MonotonicMs() - shown.current_ms);
+  report.set_volume_id(shown.volume_id);
+  for (const std::string& disk : shown.disks) report.add_disks(disk);
+  report.set_shares_volume(shown.shares_disk);
+  for (const std::string& path : replaced_) report.add_replaced(path);
   return report;
 }
 
 bool Mirror::CanRepair() const {
-  const Progress now = progress();
-  return now.is_verified && now.following.ok() && !IsFarBehind();
-}
-
-bool Mirror::IsFarBehind() const {
-  const Progress now = progress();
-  return !now.copy.empty() &&
-         clock_.MonotonicMs() - now.in_step_ms > static_cast<int64_t>(kCollectDelayMs / 2);
-}
-
-// ---- following the log
-
-bool Mirror::Follow() {
-  const MutexLock followers(followers_mu_);
-  if (current_ == nullptr && next_ == nullptr) return true;
-  const std::vector<GroupId> groups = source_.groups();
-  bool is_done = true;
-  if (next_ != nullptr) {
-    const absl::StatusOr<bool> advanced = next_->Advance(groups);
-    if (!advanced.ok()) next_ = nullptr;
-    is_done = advanced.value_or(true);
-  }
-  if (current_ == nullptr) return is_done;
-  const int64_t began_ms = clock_.MonotonicMs();
-  const absl::StatusOr<bool> advanced = current_->Advance(groups);
-  is_ahead_ = absl::IsAborted(advanced.status());
-  if (CannotGoOn(advanced.status())) current_ = nullptr;
   const MutexLock lock(mu_);
-  if (!advanced.ok() && progress_.following.ok())
-    Log(LogLevel::kError, "metadata.mirror_behind", {{"why", advanced.status().ToString()}});
-  progress_.following = advanced.status();
-  if (advanced.value_or(false)) progress_.in_step_ms = began_ms;
-  return is_done && advanced.value_or(true);
+  return std::ranges::any_of(
+      reports(), [](const DiskReport& disk) { return disk.is_in_step && disk.is_verified; });
 }
 
-// ---- making copies
+bool Mirror::IsBehind() const {
+  const MutexLock lock(mu_);
+  return is_needed_ && std::ranges::none_of(reports(), &DiskReport::is_in_step);
+}
+
+// ---- which disk has the copy
+
+void Mirror::AddDisks() {
+  const int64_t now_ms = source_.clock->MonotonicMs();
+  if (now_ms < next_listing_ms_) return;
+  next_listing_ms_ = now_ms + kListDisksMs;
+  const std::vector<NodeFiles> places =
+      PlacesOfMirror(source_.files, source_.data_directories ? source_.data_directories()
+                                                             : std::vector<std::string>());
+  const MutexLock lock(mu_);
+  const Reports known = reports();
+  for (const NodeFiles& place : places) {
+    if (std::ranges::count(known, place.mirror_directory, &DiskReport::directory) == 0)
+      disks_.push_back({std::make_unique<DiskMirror>(&source_, place)});
+  }
+}
+
+void Mirror::ChooseTarget(const Reports& reports) {
+  const int64_t now_ms = source_.clock->MonotonicMs();
+  const DiskReport& target = reports[target_];
+  failing_ms_ = target.problem.ok() ? 0 : failing_ms_ == 0 ? now_ms : failing_ms_;
+  std::vector<int64_t> left_ms;
+  for (const Disk& disk : disks_) left_ms.push_back(disk.left_ms);
+  const auto is_avoided = [&](size_t i) {
+    return left_ms[i] != 0 && now_ms - left_ms[i] < kAvoidDiskMs;
+  };
+  const auto rank = [&](size_t i) {
+    return std::tuple(reports[i].IsSound() && !reports[i].shares_disk, !is_avoided(i),
+                      !reports[i].shares_disk, -left_ms[i]);
+  };
+  std::optional<size_t> best;
+  for (size_t i = 0; i < reports.size(); ++i) {
+    if (i == target_ || !reports[i].is_examined || !reports[i].disk.ok()) continue;
+    if (!best.has_value() || rank(i) > rank(*best)) best = i;
+  }
+  if (!best.has_value()) return;
+  if (failing_ms_ != 0 && now_ms - failing_ms_ >= kLeaveDiskAfterMs) {
+    disks_[target_].left_ms = now_ms;
+    left_ = target;
+  } else if (!target.shares_disk || reports[*best].shares_disk || is_avoided(*best)) {
+    return;
+  }
+  Log(LogLevel::kWarning, "metadata.mirror_moves",
+      {{"from", target.directory},
+       {"to", reports[*best].directory},
+       {"why", target.problem.ok() ? "it shares the metadata's disk" : target.problem.ToString()}});
+  target_ = *best;
+  failing_ms_ = 0;
+}
 
 void Mirror::Tend() {
-  const replication::GroupStatus system = source_.node->Status(kSystemGroup);
-  const auto has_other_voters = [this](GroupId id) {
-    const replication::GroupStatus group = source_.node->Status(id);
-    return group.configuration.voters.size() > 1 && group.configuration_committed &&
-           !group.configuration.joint();
-  };
-  if (system.leader == 0) return;  // the node takes no part, so its state may be wrong
-  if (std::ranges::all_of(source_.groups(), has_other_voters)) return Retire();
-  NoteVolume();
-  const int64_t began_ms = clock_.MonotonicMs();
-  if (began_ms < next_copy_ms_) return;
-  absl::Status status = has_adopted_ ? absl::OkStatus() : Adopt();
-  if (status.ok() && !NeedsNewCopy()) return;
-  if (status.ok()) status = MakeCopy();
-  const int64_t now_ms = clock_.MonotonicMs();
-  next_copy_ms_ = now_ms + std::max(kMirrorRetryMs, kRestPerCopyTime * (now_ms - began_ms));
-  if (absl::IsCancelled(status)) return;
-  const MutexLock lock(mu_);
-  if (!status.ok() && progress_.renewing.ok())
-    Log(LogLevel::kError, "metadata.mirror_not_copied", {{"why", status.ToString()}});
-  progress_.renewing = status;
-}
-
-void Mirror::Retire() {
-  if (!progress().is_needed) return;
-  {
-    const MutexLock followers(followers_mu_);
-    current_ = nullptr;
-    next_ = nullptr;
-    const MutexLock lock(mu_);
-    progress_ = {.is_needed = false};
-  }
-  RemoveMirrorCopies(source_.files, "", /*keeps_complete=*/false).IgnoreError();
-}
-
-void Mirror::NoteVolume() {
-  const std::filesystem::path mirror(source_.files.mirror_directory);
-  const uint64_t volume = VolumeOf(mirror.parent_path());
-  const bool is_shared = volume == VolumeOf(source_.files.directory);
+  AddDisks();
+  if (source_.node->Status(kSystemGroup).leader == 0) return;  // its state may be wrong
+  const bool is_needed = std::ranges::any_of(source_.groups(), [this](GroupId id) {
+    const replication::raft::Configuration members = source_.node->Status(id).configuration;
+    const std::vector alone = {source_.files.node_id};
+    return members.voters == alone || members.voters_outgoing == alone;
+  });
   std::vector<std::string> replaced = FindStoresSetAside(source_.files.directory);
-  const MutexLock lock(mu_);
-  progress_.is_needed = true;
-  progress_.volume_id = volume;
-  progress_.shares_volume = is_shared;
-  progress_.replaced = std::move(replaced);
-}
-
-// Goes on with the copy that an earlier process has left. One that is damaged is only replaced.
-absl::Status Mirror::Adopt() {
-  const NodeFiles& files = source_.files;
-  const absl::StatusOr<std::string> copy = FindMirrorCopy(files);
-  if (!copy.ok()) return absl::OkStatus();  // its disk may be mounted later
-  const std::string incarnation = IncarnationIn(*copy, files.node_id);
-  if (!incarnation.empty() && incarnation != source_.node->State().incarnation) {
-    return absl::FailedPreconditionError(
-        *copy +
-        " has the metadata of an earlier directory of this node: recover it, or move it away");
-  }
-  has_adopted_ = true;
-  const auto size_of_key = [](const std::string& directory) {
-    return ReadSmallFile(absl::StrCat(directory, "/", kNodeKeyFile)).value_or("").size();
-  };
-  const bool has_new_key = size_of_key(files.directory) > size_of_key(*copy);
-  if (has_new_key) OPENEFS_RETURN_IF_ERROR(CopyIdentityFile(files.directory, *copy, kNodeKeyFile));
-  const absl::StatusOr<LogPositions> ends = FindEndsOfCopy(*copy, source_.node_key);
+  const uint64_t own_volume = VolumeIdOf(source_.files.directory);
+  bool has_witness_apart = false;
   {
-    const MutexLock followers(followers_mu_);
-    if (ends.ok())
-      current_ = std::make_unique<LogFollower>(source_.node, *copy, source_.node_key, *ends);
     const MutexLock lock(mu_);
-    progress_.copy = *copy;
-  }
-  Follow();
-  absl::Status intact = CheckIdentityFiles(files, *copy);
-  if (intact.ok()) intact = VerifyMirrorStores(*copy, source_.node_key);
-  if (!intact.ok()) Log(LogLevel::kError, "metadata.mirror_damaged", {{"why", intact.ToString()}});
-  renew_ms_ = clock_.MonotonicMs() + (has_new_key ? 0 : kMirrorRenewMs);
-  const MutexLock lock(mu_);
-  progress_.is_verified = intact.ok();
-  progress_.renewing = intact;
-  return absl::OkStatus();
-}
-
-bool Mirror::NeedsNewCopy() {
-  const Progress now = progress();
-  {
-    const MutexLock followers(followers_mu_);
-    if (current_ == nullptr) return true;
-  }
-  if (!now.is_verified || !now.renewing.ok() || clock_.MonotonicMs() >= renew_ms_ ||
-      !IsCompleteCopy(now.copy))
-    return true;
-  // It changes when a group comes or goes.
-  if (CheckIdentityFile(source_.files, source_.files.directory, kIdentityFile).ok() &&
-      !CopyIdentityFile(source_.files.directory, now.copy, kIdentityFile).ok())
-    return true;
-  std::error_code unknown;
-  const uint64_t small_disk_bytes = std::filesystem::space(now.copy, unknown).capacity / 64;
-  const uint64_t log_bytes = BytesBelow(LogDirectoryIn(now.copy));
-  return log_bytes > std::min(kLeastMirrorLogBytes, small_disk_bytes) &&
-         log_bytes > BytesBelow(now.copy) / 5;
-}
-
-absl::Status Mirror::CheckRoom() const {
-  uint64_t needed = kRoomBesideCopyBytes;
-  for (const GroupId id : source_.groups())
-    needed += BytesBelow(GroupDirectory(source_.files.directory, id));
-  const std::filesystem::path mirror(source_.files.mirror_directory);
-  const uint64_t free = PosixFileSystem()->FreeBytes(mirror.parent_path()).value_or(UINT64_MAX);
-  if (free >= needed) return absl::OkStatus();
-  return absl::ResourceExhaustedError(absl::StrCat(
-      "a new copy needs ", needed >> 20, " MiB, and its disk has ", free >> 20, " MiB free"));
-}
-
-absl::Status Mirror::CopyStores(const std::string& copy, const LogPositions& starts) {
-  const std::function<bool()> stops = [this] { return builder_.signal()->Stopped(); };
-  LogPositions stores;
-  for (const auto& [group, start] : starts) {
-    const std::string path = GroupDirectory(copy, group);
-    OPENEFS_RETURN_IF_ERROR(source_.duplicate(group, path, stops));
-    OPENEFS_ASSIGN_OR_RETURN(stores[group].index, VerifyGroupStore(path, source_.node_key));
-    if (stores[group].index < start.index)
-      return absl::InternalError(path + " lacks entries that were applied");
-  }
-  // The old copy must not be given up for one that has less.
-  for (bool has_all = false; !has_all;) {
-    const MutexLock followers(followers_mu_);
-    if (stops()) return absl::CancelledError("stopping");
-    if (next_ == nullptr) return absl::UnavailableError("its disk is full, failing or too slow");
-    OPENEFS_ASSIGN_OR_RETURN(has_all, next_->Advance(source_.groups()));
-  }
-  return CompleteMirrorCopy(copy, stores);
-}
-
-// The log is followed from before the stores are copied, so it continues each of them.
-absl::Status Mirror::MakeCopy() {
-  const NodeFiles& files = source_.files;
-  OPENEFS_RETURN_IF_ERROR(RemoveMirrorCopies(files, "", /*keeps_complete=*/true));
-  OPENEFS_RETURN_IF_ERROR(CheckRoom());
-  OPENEFS_ASSIGN_OR_RETURN(const std::string copy, BeginMirrorCopy(files));
-  has_adopted_ = true;
-  LogPositions starts;
-  for (const GroupId id : source_.groups())
-    starts[id].index = source_.node->Status(id).applied_index;
-  {
-    const MutexLock followers(followers_mu_);
-    next_ = std::make_unique<LogFollower>(source_.node, copy, source_.node_key, starts);
-  }
-  const absl::Status copied = CopyStores(copy, starts);
-  std::string ahead;
-  {
-    const MutexLock followers(followers_mu_);
-    std::unique_ptr<LogFollower> follower = std::move(next_);
-    if (copied.ok()) {
-      current_ = std::move(follower);
-      const MutexLock lock(mu_);
-      if (std::exchange(is_ahead_, false)) ahead = progress_.copy;
-      progress_.copy = copy;
-      progress_.is_verified = true;
-      progress_.following = absl::OkStatus();
-      progress_.in_step_ms = clock_.MonotonicMs();
+    is_needed_ = is_needed;
+    replaced_ = std::move(replaced);
+    const Reports all = reports();
+    if (is_needed) ChooseTarget(all);
+    const Duty of_others = all[target_].IsSound() ? Duty::kClear : Duty::kHold;
+    for (size_t i = 0; i < disks_.size(); ++i) {
+      disks_[i].mirror->SetDuty(!is_needed     ? Duty::kRetire
+                                : i == target_ ? Duty::kBuild
+                                               : of_others);
+      has_witness_apart |= all[i].volume_id != 0 && all[i].volume_id != own_volume;
     }
   }
-  if (!copied.ok()) {
-    RemoveMirrorCopies(files, "", /*keeps_complete=*/true).IgnoreError();
-    return copied;
-  }
-  renew_ms_ = clock_.MonotonicMs() + kMirrorRenewMs;
-  Log(LogLevel::kInfo, "metadata.mirror_copied", {{"directory", copy}});
-  if (!ahead.empty()) OPENEFS_RETURN_IF_ERROR(SetAside(ahead));
-  return RemoveMirrorCopies(files, copy, /*keeps_complete=*/false);
+  // A disk that is full or failing reports that by itself, and the next round tries again.
+  if (!is_needed || has_witness_apart) SetExpectsWitness(source_.files, is_needed).IgnoreError();
 }
 
 }  // namespace openefs::metadata

@@ -1,41 +1,31 @@
 // A second copy of the metadata on a data disk, for a node that is the only voter
 // (docs/decisions/0100-a-mirror-for-one-host.md). It is a verified copy of the stores and the log
-// since. No request waits for it, and no fault of its disk stops the node.
+// since, and every acknowledgement waits for it. When its disk fails, the node goes on alone and
+// makes a new copy on another data disk.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "common/clock.h"
 #include "common/mutex.h"
 #include "common/periodic_worker.h"
-#include "metadata/mirror/log_follower.h"
+#include "metadata/mirror/disk_mirror.h"
+#include "metadata/mirror/mirror_source.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {
 
 class Mirror {
  public:
-  // Everything must work from any thread until Stop.
-  struct Source {
-    NodeFiles files;
-    NodeKeyPtr node_key;
-    const replication::ReplicaNode* node = nullptr;
-    std::function<std::vector<GroupId>()> groups;
-    // As ScrubbableKv::Duplicate, with all entries that were applied before the call.
-    std::function<absl::Status(GroupId, const std::string&, const std::function<bool()>&)>
-        duplicate;
-  };
-
-  Mirror(Source source, const Clock* clock) : source_(std::move(source)), clock_(*clock) {}
+  explicit Mirror(MirrorSource source) : source_(std::move(source)) {}
   ~Mirror() { Stop(); }
 
   void Start();
+  // Returns once writes wait for a copy, no disk can take one, or the time is over.
+  void AwaitCopy(int64_t timeout_ms) const;
   // After the node's last entry, while its log can still be read.
   void Stop();
 
@@ -43,56 +33,35 @@ class Mirror {
   pb::MetadataNodeStatus::Mirror Status() const;
   // Whether a damaged store can be replaced from it now.
   bool CanRepair() const;
-  // Whether its files may still use blobs that are garbage by now.
-  bool IsFarBehind() const;
+  // Whether a recovery might use a copy that lacks entries, and so needs blobs that are garbage by
+  // now. Also true while there is no copy.
+  bool IsBehind() const;
 
  private:
-  struct Progress {
-    bool is_needed = true;
-    std::string copy;  // the complete one; empty: there is none
-    bool is_verified = false;
-    int64_t in_step_ms = 0;  // monotonic: when it last had everything
-    absl::Status following;  // of the last write to it
-    absl::Status renewing;   // of the last attempt at a new copy
-    uint64_t volume_id = 0;
-    bool shares_volume = false;
-    std::vector<std::string> replaced;
+  struct Disk {
+    std::unique_ptr<DiskMirror> mirror;
+    int64_t left_ms = 0;  // monotonic: when it was last given up; 0: never
   };
+  using Reports = std::vector<DiskMirror::Report>;  // in the order of disks_
 
-  // The follower's thread. False: it has more to write.
-  bool Follow();
-
-  // The builder's thread.
   void Tend();
-  void Retire();
-  absl::Status Adopt();
-  bool NeedsNewCopy();
-  absl::Status MakeCopy();
-  absl::Status CopyStores(const std::string& copy, const LogPositions& starts);
-  absl::Status CheckRoom() const;
-  void NoteVolume();
+  void AddDisks();
+  void ChooseTarget(const Reports& reports) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Reports reports() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
-  Progress progress() const;
+  const MirrorSource source_;
 
-  const Source source_;
-  const Clock& clock_;
+  mutable Mutex mu_;                              // never held during I/O
+  std::vector<Disk> disks_ ABSL_GUARDED_BY(mu_);  // the configured one is first
+  bool is_needed_ ABSL_GUARDED_BY(mu_) = true;
+  size_t target_ ABSL_GUARDED_BY(mu_) = 0;        // the disk that shall have the copy
+  int64_t failing_ms_ ABSL_GUARDED_BY(mu_) = 0;   // monotonic: since when it fails; 0: it does not
+  DiskMirror::Report left_ ABSL_GUARDED_BY(mu_);  // of the last target that has failed
+  std::vector<std::string> replaced_ ABSL_GUARDED_BY(mu_);
 
-  mutable Mutex mu_;  // never held during I/O
-  Progress progress_ ABSL_GUARDED_BY(mu_);
+  int64_t next_listing_ms_ = 0;  // the tender's thread; monotonic
 
-  Mutex followers_mu_;
-  std::unique_ptr<LogFollower> current_ ABSL_GUARDED_BY(followers_mu_);  // null: it cannot go on
-  std::unique_ptr<LogFollower> next_ ABSL_GUARDED_BY(followers_mu_);     // of the copy being made
-  // The complete copy has what the node lost.
-  bool is_ahead_ ABSL_GUARDED_BY(followers_mu_) = false;
-
-  // The builder's thread.
-  bool has_adopted_ = false;
-  int64_t next_copy_ms_ = 0;  // monotonic
-  int64_t renew_ms_ = 0;      // monotonic
-
-  PeriodicWorker follower_;
-  PeriodicWorker builder_{PeriodicWorker::Priority::kBackground};
+  PeriodicWorker tender_;
 };
 
 }  // namespace openefs::metadata

@@ -1,5 +1,6 @@
 #include "metadata/mirror/node_files.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <system_error>
 
@@ -28,12 +29,36 @@ absl::Status CheckOwner(const std::string& directory,
   return opened;
 }
 
+// Also while it does not exist.
+bool IsOneDirectory(const std::string& one, const std::string& other) {
+  std::error_code unknown;
+  if (one == other || std::filesystem::equivalent(one, other, unknown)) return true;
+  const std::filesystem::path resolved = std::filesystem::weakly_canonical(one, unknown);
+  return !unknown && resolved == std::filesystem::weakly_canonical(other, unknown);
+}
+
 }  // namespace
 
 std::map<std::string, std::string> NodeFiles::Owner(const std::string& role) const {
   return {{"role", role},
           {"node", absl::StrCat(node_id)},
           {"cluster", absl::BytesToHexString(cluster_id)}};
+}
+
+std::vector<NodeFiles> PlacesOfMirror(const NodeFiles& node,
+                                      const std::vector<std::string>& data_directories) {
+  if (node.mirror_directory.empty()) return {};
+  std::vector<NodeFiles> places = {node};
+  for (const std::string& directory : data_directories) {
+    NodeFiles place = node;
+    place.mirror_directory = directory + kMirrorSubdirectory;
+    // Under two names, a directory would be cleared for holding its own spare copy.
+    const auto is_the_same = [&place](const NodeFiles& known) {
+      return IsOneDirectory(known.mirror_directory, place.mirror_directory);
+    };
+    if (std::ranges::none_of(places, is_the_same)) places.push_back(std::move(place));
+  }
+  return places;
 }
 
 std::string GroupDirectory(const std::string& directory, GroupId group) {
@@ -47,6 +72,13 @@ bool FileExists(const std::string& path) {
   return std::filesystem::exists(path, unknown);
 }
 
+absl::Status CreateDirectoryDurably(const std::string& path) {
+  std::error_code error;
+  std::filesystem::create_directory(path, error);
+  if (!error) return SyncDirectory(std::filesystem::path(path).parent_path());
+  return absl::InternalError(absl::StrCat("cannot create ", path, ": ", error.message()));
+}
+
 absl::Status CheckIdentityFile(const NodeFiles& node, const std::string& directory,
                                const std::string& name) {
   if (name == kNodeKeyFile) return LoadNodeKey(directory, node.root_key).status();
@@ -56,13 +88,17 @@ absl::Status CheckIdentityFile(const NodeFiles& node, const std::string& directo
   return absl::DataLossError(absl::StrCat(directory, "/", name, " is missing or damaged"));
 }
 
+absl::StatusOr<std::string> ReadIdentityFile(const std::string& directory,
+                                             const std::string& name) {
+  return ReadSmallFile(absl::StrCat(directory, "/", name), kMaxIdentityFileBytes);
+}
+
 absl::Status CopyIdentityFile(const std::string& from, const std::string& to,
                               const std::string& name) {
-  const auto bytes = ReadSmallFile(absl::StrCat(from, "/", name), kMaxIdentityFileBytes);
+  const auto bytes = ReadIdentityFile(from, name);
   if (!bytes.ok()) return absl::IsNotFound(bytes.status()) ? absl::OkStatus() : bytes.status();
-  const std::string target = absl::StrCat(to, "/", name);
-  if (ReadSmallFile(target, kMaxIdentityFileBytes) == bytes) return absl::OkStatus();
-  return WriteFileDurably(target, *bytes);
+  if (ReadIdentityFile(to, name) == bytes) return absl::OkStatus();
+  return WriteFileDurably(absl::StrCat(to, "/", name), *bytes);
 }
 
 std::string IncarnationIn(const std::string& directory, NodeId node_id) {

@@ -23,6 +23,14 @@ struct NodeFiles {
   std::map<std::string, std::string> Owner(const std::string& role) const;
 };
 
+// Below the directory of a data node.
+inline constexpr char kMirrorSubdirectory[] = "/metadata-mirror";
+
+// The node with each directory that can hold its mirror, beginning with the configured one. Empty:
+// none is configured.
+std::vector<NodeFiles> PlacesOfMirror(const NodeFiles& node,
+                                      const std::vector<std::string>& data_directories);
+
 inline constexpr char kNodeKeyFile[] = "node-key";
 inline constexpr char kIdentityFile[] = "log/IDENTITY";
 // Without these, neither a store nor the log can be opened.
@@ -31,10 +39,13 @@ inline constexpr const char* kIdentityFiles[] = {"STORE", kNodeKeyFile, "log/STO
 std::string GroupDirectory(const std::string& directory, GroupId group);
 std::string LogDirectoryIn(const std::string& directory);
 bool FileExists(const std::string& path);
+// Its parent exists.
+absl::Status CreateDirectoryDurably(const std::string& path);
 
 // Whether one of kIdentityFiles in `directory` is intact and this node's. Changes nothing.
 absl::Status CheckIdentityFile(const NodeFiles& node, const std::string& directory,
                                const std::string& name);
+absl::StatusOr<std::string> ReadIdentityFile(const std::string& directory, const std::string& name);
 // Durably. A file that `from` lacks is skipped.
 absl::Status CopyIdentityFile(const std::string& from, const std::string& to,
                               const std::string& name);

@@ -1,9 +1,6 @@
 #include "metadata/mirror/restore_store.h"
 
 #include <algorithm>
-#include <chrono>
-#include <future>
-#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,46 +8,14 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
+#include "metadata/mirror/copy_history.h"
 #include "metadata/mirror/mirror_copy.h"
 #include "metadata/mirror/replay.h"
-#include "replication/log/log_archive.h"
 #include "replication/log/log_store.h"
 #include "replication/node/snapshot/snapshot_files.h"
 
 namespace openefs::metadata {
 namespace {
-
-struct MirrorTail {
-  std::string copy;  // empty: there is none
-  LogPositions last_entries;
-};
-
-// If a node lacks any of the mirror's entries, it lacks the one that was written last.
-MirrorTail ReadMirrorTail(const NodeFiles& node, const NodeKeyPtr& node_key) {
-  constexpr size_t kTailSegments = 2;  // the last may be empty
-  MirrorTail tail{FindMirrorCopy(node).value_or(""), {}};
-  if (tail.copy.empty() ||
-      IncarnationIn(tail.copy, node.node_id) != IncarnationIn(node.directory, node.node_id))
-    return {};
-  const auto note = [&tail](GroupId group, const replication::raft::Entry& entry) {
-    tail.last_entries[group].index = entry.index;
-    return absl::OkStatus();
-  };
-  replication::ScanLog(LogDirectoryIn(tail.copy), node_key.get(), note, kTailSegments)
-      .IgnoreError();
-  return tail;
-}
-
-absl::Status CheckLogContinues(const NodeFiles& node, const StoreKeys& keys, GroupId group,
-                               uint64_t index) {
-  OPENEFS_ASSIGN_OR_RETURN(const auto store, OpenOwnLog(node, keys.node));
-  OPENEFS_ASSIGN_OR_RETURN(const auto log, store->Load(group, UINT64_MAX));
-  if (index + 1 >= log.contents.first_index && index <= log.contents.last_index)
-    return absl::OkStatus();
-  return absl::DataLossError(absl::StrCat("the mirror ends at entry ", index, ", but the log has ",
-                                          log.contents.first_index, " to ",
-                                          log.contents.last_index));
-}
 
 absl::Status CheckFreeBytes(const NodeFiles& node, uint64_t needed) {
   const uint64_t free = PosixFileSystem()->FreeBytes(node.directory).value_or(UINT64_MAX);
@@ -65,9 +30,18 @@ absl::StatusOr<uint64_t> FindContinuedEnd(const NodeFiles& node, const std::stri
                                           GroupId group, const StoreKeys& keys) {
   if (IncarnationIn(copy, node.node_id) != IncarnationIn(node.directory, node.node_id))
     return absl::DataLossError("the mirror and the node have different identities");
-  OPENEFS_ASSIGN_OR_RETURN(LogPositions ends, FindEndsOfCopy(copy, keys.node));
-  OPENEFS_RETURN_IF_ERROR(CheckLogContinues(node, keys, group, ends[group].index));
-  return ends[group].index;
+  OPENEFS_ASSIGN_OR_RETURN(CopyTail tail, ReadCopyTail(copy, keys.node));
+  OPENEFS_ASSIGN_OR_RETURN(const auto store, OpenOwnLog(node, keys.node));
+  OPENEFS_ASSIGN_OR_RETURN(const auto log, store->Load(group, UINT64_MAX));
+  const uint64_t end = tail.ends[group];
+  if (end + 1 < log.contents.first_index || end > log.contents.last_index) {
+    return absl::DataLossError(absl::StrCat("the mirror ends at entry ", end, ", but the log has ",
+                                            log.contents.first_index, " to ",
+                                            log.contents.last_index));
+  }
+  if (StandingInGroup(OwnLogsOf(*store, node.node_id)(group), tail, group) != Standing::kHasAll)
+    return absl::DataLossError("the mirror has an entry that the log has replaced");
+  return end;
 }
 
 }  // namespace
@@ -78,31 +52,6 @@ absl::StatusOr<std::unique_ptr<replication::LogStore>> OpenOwnLog(const NodeFile
                                       .node_id = node.node_id,
                                       .cluster_id = node.cluster_id,
                                       .node_key = node_key});
-}
-
-absl::Status CheckNotBehindMirror(const NodeFiles& node, const StoreKeys& keys,
-                                  std::jthread& reader) {
-  constexpr std::chrono::seconds kTailTimeout(20);
-  if (node.mirror_directory.empty()) return absl::OkStatus();
-  std::packaged_task<MirrorTail()> read(
-      [node, key = keys.node] { return ReadMirrorTail(node, key); });
-  std::future<MirrorTail> result = read.get_future();
-  reader = std::jthread(std::move(read));
-  if (result.wait_for(kTailTimeout) != std::future_status::ready) return absl::OkStatus();
-  MirrorTail tail = result.get();
-  if (tail.copy.empty()) return absl::OkStatus();
-  const auto store = OpenOwnLog(node, keys.node);
-  if (!store.ok()) return absl::OkStatus();  // the start reports it
-  for (const GroupId group :
-       GroupsIn(node.directory, node.node_id).value_or(std::vector<GroupId>())) {
-    const auto log = (*store)->Load(group, UINT64_MAX);
-    const uint64_t last = log.ok() ? log->contents.last_index : 0;
-    if (last == 0) continue;  // it is being rebuilt from a peer
-    if (tail.last_entries[group].index > last || HasStoreBeyond(tail.copy, group, last, keys.node))
-      return absl::DataLossError(
-          absl::StrCat(node.directory, " is older than its mirror in ", tail.copy));
-  }
-  return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> ClearBuildingSite(const NodeFiles& node, GroupId group) {
@@ -152,6 +101,7 @@ absl::Status ReplaceStore(const NodeFiles& node, GroupId group, const std::strin
 absl::Status HealStore(const NodeFiles& node, GroupId group, const StoreKeys& keys) {
   OPENEFS_ASSIGN_OR_RETURN(const std::string copy, FindMirrorCopy(node));
   OPENEFS_ASSIGN_OR_RETURN(const uint64_t end, FindContinuedEnd(node, copy, group, keys));
+  OPENEFS_RETURN_IF_ERROR(MendCopy(copy));
   OPENEFS_ASSIGN_OR_RETURN(const std::string built, BuildStoreFromMirror(node, copy, group, keys));
   OPENEFS_ASSIGN_OR_RETURN(const uint64_t index, VerifyGroupStore(built, keys.node));
   if (index != end) return absl::DataLossError("the mirror's log does not continue its store");

@@ -3,7 +3,6 @@
 
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "absl/status/status.h"
 #include "metadata/kv/rocks_kv.h"
@@ -26,12 +25,6 @@ absl::StatusOr<std::string> BuildStoreFromMirror(const NodeFiles& node, const st
 // Where a store is built before it takes the place of the group's. What is there is removed.
 absl::StatusOr<std::string> ClearBuildingSite(const NodeFiles& node, GroupId group);
 absl::Status ReplaceStore(const NodeFiles& node, GroupId group, const std::string& built);
-
-// For a node that starts. DATA_LOSS: the mirror has entries that the node's log lacks, as after an
-// older disk has returned. A mirror that cannot be read in time is no reason to stop: `reader`
-// then goes on waiting for its disk.
-absl::Status CheckNotBehindMirror(const NodeFiles& node, const StoreKeys& keys,
-                                  std::jthread& reader);
 
 // For a node that starts. It changes the store only if the node's log continues the mirror's, so
 // nothing is lost. NOT_FOUND: there is no mirror.

@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <map>
 #include <system_error>
-#include <thread>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -21,8 +20,10 @@
 #include "metadata/cache/row_cache.h"
 #include "metadata/kv/rocks_kv.h"
 #include "metadata/kv/rocks_store.h"
+#include "metadata/mirror/disk_survey.h"
 #include "metadata/mirror/mirror.h"
 #include "metadata/mirror/restore_store.h"
+#include "metadata/mirror/witness.h"
 #include "metadata/rules.h"
 #include "metadata/service/clock_watch.h"
 #include "metadata/service/condemned_store.h"
@@ -52,6 +53,12 @@ constexpr int64_t kSurveyMs = 1'000;
 constexpr uint64_t kSurveysOfSize = 20;
 // A store that cannot be opened is tried again after so long.
 constexpr int64_t kOpenAgainMs = 10'000;
+
+// A start waits so long for data disks to be mounted, then for their answers, and then for a mirror
+// that writes can wait for. After that it goes on without.
+constexpr int64_t kLateDiskMs = 10'000;
+constexpr int64_t kReadMirrorMs = 10'000;
+constexpr int64_t kResumeMirrorMs = 10'000;
 
 // Packing needs time to begin, and the space of packed files needs time to return.
 bool WantsPacking(uint64_t free_bytes, uint64_t capacity_bytes, uint64_t reserve_bytes) {
@@ -228,6 +235,20 @@ class Service final : public MetadataService {
                              : "`systemctl stop openefs-metadata && openefs cluster recover`")};
   }
 
+  NodeFiles ConfiguredFiles() const {
+    return {options_.node_id, options_.cluster_id, options_.root_key, options_.directory,
+            options_.mirror_directory};
+  }
+
+  absl::Status SurveyDataDisks() {
+    survey_ = std::make_unique<DiskSurvey>(
+        files_,
+        options_.data_directories ? options_.data_directories() : std::vector<std::string>(),
+        ExpectsWitness(files_) ? kLateDiskMs : 0, kReadMirrorMs);
+    if (const SurveyedDisk* const newest = survey_->Newest()) files_ = newest->files;
+    return CheckAgainstWitnesses(*survey_);
+  }
+
   void StartMirror() {
     const auto groups = [this] {
       std::vector<GroupId> ids;
@@ -241,9 +262,18 @@ class Service final : public MetadataService {
       const absl::Status written = groups_.FindEntry(id)->group->WriteBack();
       return written.ok() ? scrubber_.EngineOf(id)->Duplicate(to, stops) : written;
     };
-    mirror_ = std::make_unique<Mirror>(
-        Mirror::Source{files_, keys_.node, node_.get(), groups, duplicate}, clock_);
+    const auto on_outdated = [this](const absl::Status& why) {
+      serving_.store(false, std::memory_order_release);
+      for (const auto* entry : groups_.AllHere()) node_->Fail(entry->id, why);
+      if (options_.on_fatal) options_.on_fatal(WithRemedy(why));
+    };
+    mirror_ = std::make_unique<Mirror>(MirrorSource{ConfiguredFiles(), keys_.node, node_.get(),
+                                                    &tee_, clock_, groups, duplicate,
+                                                    options_.data_directories, on_outdated});
     mirror_->Start();
+    if (survey_->Newest() != nullptr &&
+        IsSoleVoter(options_.node_id, node_->Status(kSystemGroup).configuration))
+      mirror_->AwaitCopy(kResumeMirrorMs);
   }
 
   // Without room it would not start again, so it serves what it can until an operator recovers it.
@@ -258,15 +288,11 @@ class Service final : public MetadataService {
   bool HoldsGarbage(const pb::SegmentRequest& request) const {
     return mirror_ != nullptr && request.operations_size() == 1 &&
            request.operations(0).has_list_collectable() &&
-           !request.operations(0).list_collectable().needs_space() && mirror_->IsFarBehind();
+           !request.operations(0).list_collectable().needs_space() && mirror_->IsBehind();
   }
 
   absl::Status OpenStores() {
-    if (!FileExists(options_.directory + "/STORE") && FindMirrorCopy(files_).ok()) {
-      return absl::DataLossError(absl::StrCat(
-          options_.directory, " is empty: mount its disk if you can. Its mirror is in ",
-          options_.mirror_directory));
-    }
+    if (absl::Status current = SurveyDataDisks(); !current.ok()) return current;
     absl::StatusOr<std::unique_ptr<StoreDirectory>> directory =
         StoreDirectory::Open(options_.directory, files_.Owner("metadata"));
     if (!directory.ok()) return directory.status();
@@ -277,7 +303,7 @@ class Service final : public MetadataService {
     absl::StatusOr<NodeKeyPtr> node_key = root_keys_->OpenNodeKey(is_new);
     if (!node_key.ok()) return node_key.status();
     keys_ = {*std::move(node_key), options_.root_key};
-    if (absl::Status current = CheckNotBehindMirror(files_, keys_, mirror_reader_); !current.ok())
+    if (absl::Status current = CheckAgainstCopies(*survey_, keys_.node); !current.ok())
       return current;
     workers_ = std::make_unique<WorkerPool>(options_.read_threads, kMaxJobsQueued);
     SetRocksCacheBytes(options_.cache_bytes / 2);
@@ -300,6 +326,7 @@ class Service final : public MetadataService {
       const GroupTable::Entry* const entry = groups_.FindEntry(id);
       return entry == nullptr ? 0 : entry->store_bytes.load();
     };
+    if (!options_.mirror_directory.empty()) node_options.log_copy = &tee_;
     node_options.node_key = keys_.node;
     node_options.root_key = keys_.root;
     if (keys_.root != nullptr)
@@ -522,9 +549,9 @@ class Service final : public MetadataService {
   const MetadataServiceOptions options_;
   replication::Transport* const transport_;
   const Clock* const clock_;
-  const NodeFiles files_{options_.node_id, options_.cluster_id, options_.root_key,
-                         options_.directory, options_.mirror_directory};
-  std::jthread mirror_reader_;
+  NodeFiles files_ = ConfiguredFiles();  // with the mirror that was the newest at the start
+  std::unique_ptr<DiskSurvey> survey_;
+  LogTee tee_;
   std::unique_ptr<StoreDirectory> directory_;
   std::unique_ptr<RootKeyUse> root_keys_;
   StoreKeys keys_;

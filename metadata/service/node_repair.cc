@@ -15,6 +15,7 @@
 #include "metadata/mirror/mirror_copy.h"
 #include "metadata/mirror/replay.h"
 #include "metadata/mirror/restore_store.h"
+#include "metadata/mirror/witness.h"
 #include "metadata/salvage/salvage.h"
 #include "metadata/schema/keys.h"
 #include "proto/cluster.pb.h"
@@ -22,12 +23,16 @@
 #include "replication/log/log_store.h"
 #include "replication/log/set_aside.h"
 #include "replication/node/io/identity.h"
+#include "replication/node/rebuild/disk_history.h"
+#include "replication/node/rebuild/rollback_guard.h"
 #include "replication/node/snapshot/snapshot_files.h"
 
 namespace openefs::metadata {
 namespace {
 
 constexpr char kRootKeyProofFile[] = "root-key-proof";
+// A disk that takes longer for the log of its mirror counts as not mounted.
+constexpr int64_t kReadWholeMirrorMs = 3'600'000;
 
 std::string UtcText(int64_t unix_ms) {
   return absl::FormatTime("%F %T UTC", absl::FromUnixMillis(unix_ms), absl::UTCTimeZone());
@@ -42,15 +47,24 @@ bool IsOfDamage(const absl::Status& status) {
 
 // ---- what is wrong
 
-absl::StatusOr<NodeRepair> NodeRepair::Examine(NodeFiles files, bool salvage) {
+absl::StatusOr<NodeRepair> NodeRepair::Examine(NodeFiles files,
+                                               const std::vector<std::string>& data_directories,
+                                               bool salvage) {
   NodeRepair repair(std::move(files), salvage);
   const NodeFiles& node = repair.files_;
   auto lock = StoreDirectory::OpenForReading(node.directory, node.Owner("metadata"));
   absl::Status locked = lock.status();
   if (absl::IsAlreadyExists(locked)) return locked;
   if (lock.ok()) repair.lock_ = *std::move(lock);
-  repair.copy_ = FindMirrorCopy(node).value_or("");
-  if (!repair.copy_.empty()) repair.ExamineIdentity();
+  const DiskSurvey survey(node, data_directories, 0, kReadWholeMirrorMs);
+  if (const SurveyedDisk* const newest = survey.Newest()) {
+    repair.files_ = newest->files;
+    repair.copy_ = newest->copy;
+    if (newest->tail.has_value()) repair.mirrored_ = newest->tail->ends;
+    OPENEFS_RETURN_IF_ERROR(MendCopy(repair.copy_));
+    repair.ExamineIdentity();
+  }
+  repair.ExamineHistory(survey);
   const bool is_own = repair.bad_files_.empty();
   const std::string& identity = is_own ? node.directory : repair.copy_;
   if (is_own) {
@@ -67,24 +81,79 @@ absl::StatusOr<NodeRepair> NodeRepair::Examine(NodeFiles files, bool salvage) {
       replication::Identity::Open(LogDirectoryIn(identity), node.node_id, SystemRandom::Get()));
   repair.has_peers_ = std::ranges::any_of(
       own->members(), [](const auto& member) { return !member.second.removed(); });
-  // Other voters may have what this node has lost, and it rebuilds from them by itself.
-  if (repair.is_lost_ || (repair.has_peers_ && repair.copy_.empty() && !salvage)) return repair;
+  if (!repair.has_peers_) repair.ExamineMissingChanges(survey);
+  if (repair.is_lost_ || (repair.LeavesRepairToPeers() && !salvage)) return repair;
   OPENEFS_RETURN_IF_ERROR(repair.ExamineStores());
   if (is_own) OPENEFS_RETURN_IF_ERROR(repair.ExamineLog());
   return repair;
+}
+
+void NodeRepair::GiveUpDirectory(std::string problem) {
+  is_lost_ = true;
+  bad_files_.assign(std::begin(kIdentityFiles), std::end(kIdentityFiles));
+  problems_ = {std::move(problem)};
+}
+
+// An older directory may have run on, so it is replaced whole or kept whole. Entries of two
+// histories must never meet in one store.
+void NodeRepair::ExamineHistory(const DiskSurvey& survey) {
+  for (const SurveyedDisk& disk : survey.disks()) {
+    if (disk.witness.has_value())
+      witnessed_ms_ = std::max(witnessed_ms_, disk.witness->stamp().time_ms());
+  }
+  if (is_lost_) return;
+  const SurveyedDisk* const contradiction = survey.FindContradiction();
+  const SurveyedDisk* const newest = survey.Newest();
+  if (newest != nullptr && newest->tail.has_value() && CheckIdentityFiles(files_, copy_).ok()) {
+    bool is_newer = contradiction != nullptr && Reaches(mirrored_, survey.WitnessedEnds());
+    if (const auto key = LoadNodeKey(files_.directory, files_.root_key);
+        !is_newer && bad_files_.empty() && key.ok()) {
+      const auto log = OpenOwnLog(files_, *key);
+      is_newer = log.ok() && StandingOf(OwnLogsOf(**log, files_.node_id), *newest->tail) ==
+                                 Standing::kHasLostEntries;
+    }
+    if (is_newer)
+      return GiveUpDirectory(
+          absl::StrCat(files_.directory, " is older than its mirror in ", copy_));
+  }
+  if (const absl::Status current = CheckAgainstWitnesses(survey);
+      !current.ok() && FileExists(files_.directory + "/STORE")) {
+    is_outdated_ = true;
+    problems_.emplace_back(current.message());
+  }
+}
+
+void NodeRepair::ExamineMissingChanges(const DiskSurvey& survey) {
+  const SurveyedDisk* const contradiction = survey.FindContradiction();
+  if (contradiction != nullptr && contradiction->witness->is_retired()) {
+    objection_ =
+        "the cluster has grown since this state, and its other hosts have the metadata. Replace "
+        "this replica (docs/operators/recovery.md), or add --force to give up all later changes";
+  } else if (const std::vector<std::string> missing = survey.MissingDisks(); !missing.empty()) {
+    objection_ = absl::StrCat("the disk of ", absl::StrJoin(missing, " and "),
+                              " is not mounted. Mount it and repeat this command, or add --force "
+                              "to give up the changes that only it has");
+  } else if (is_lost_ && survey.HasForked()) {
+    objection_ = absl::StrCat("there are two histories: the mirror's until ",
+                              UtcText(contradiction->witness->stamp().time_ms()),
+                              ", and the node's, which went on from an older state until ",
+                              UtcText(witnessed_ms_), ". To keep the node's, move ",
+                              contradiction->files.mirror_directory,
+                              " away. To take the mirror's, add --force");
+  } else if (is_lost_ ? !Reaches(mirrored_, survey.WitnessedEnds()) : is_outdated_) {
+    objection_ = absl::StrCat("the data disks have seen changes up to ", UtcText(witnessed_ms_),
+                              " that no mirror has. Put the disk that had them at ",
+                              files_.directory, ", or add --force to give them up");
+  }
 }
 
 void NodeRepair::ExamineIdentity() {
   if (!CheckIdentityFiles(files_, copy_).ok()) return;  // the root key may be the wrong one
   const std::string& own = files_.directory;
   const std::string incarnation = IncarnationIn(own, files_.node_id);
-  is_lost_ = incarnation.empty() ? !FileExists(own + "/STORE")
-                                 : incarnation != IncarnationIn(copy_, files_.node_id);
-  if (is_lost_) {
-    bad_files_.assign(std::begin(kIdentityFiles), std::end(kIdentityFiles));
-    problems_.push_back(absl::StrCat(own, " has lost the metadata, and ", copy_, " has it"));
-    return;
-  }
+  if (incarnation.empty() ? !FileExists(own + "/STORE")
+                          : incarnation != IncarnationIn(copy_, files_.node_id))
+    return GiveUpDirectory(absl::StrCat(own, " has lost the metadata, and ", copy_, " has it"));
   // The file of the node's keys only grows, and one of its keys may be damaged.
   const std::string key = ReadSmallFile(absl::StrCat(own, "/", kNodeKeyFile)).value_or("");
   const std::string spare = ReadSmallFile(absl::StrCat(copy_, "/", kNodeKeyFile)).value_or("");
@@ -117,7 +186,7 @@ absl::Status NodeRepair::ExamineStores() {
 }
 
 absl::Status NodeRepair::ExamineLog() {
-  if (has_peers_ && copy_.empty()) return absl::OkStatus();
+  if (LeavesRepairToPeers()) return absl::OkStatus();
   absl::Status log = CheckLog();
   if (!IsOfDamage(log)) return log;
   problems_.emplace_back(log.message());
@@ -126,22 +195,16 @@ absl::Status NodeRepair::ExamineLog() {
 
 absl::Status NodeRepair::CheckLog() const {
   OPENEFS_ASSIGN_OR_RETURN(const auto store, OpenOwnLog(files_, keys_.node));
-  LogPositions mirrored;
-  if (!copy_.empty()) mirrored = FindEndsOfCopy(copy_, keys_.node).value_or(LogPositions());
+  LogPositions mirrored = mirrored_;
   for (const auto& [group, applied] : applied_) {
     OPENEFS_ASSIGN_OR_RETURN(const auto log, store->Load(group, UINT64_MAX));
-    const uint64_t known = std::max(applied, mirrored[group].index);
+    const uint64_t known = std::max(applied, mirrored[group]);
     if (applied + 1 >= log.contents.first_index && known <= log.contents.last_index) continue;
     return absl::DataLossError(
         absl::StrCat("group ", group, ": the log has entries ", log.contents.first_index, " to ",
                      log.contents.last_index, ", but needs ", applied + 1, " to ", known));
   }
   return absl::OkStatus();
-}
-
-bool NodeRepair::lacks_mirror_disk() const {
-  const std::filesystem::path mirror(files_.mirror_directory);
-  return !mirror.empty() && !FileExists(mirror) && !FileExists(mirror.parent_path() / "STORE");
 }
 
 std::string NodeRepair::DescribeDamagedFiles() const {
@@ -158,7 +221,7 @@ std::string NodeRepair::DescribeMirror() const {
 
 // Whether only the node's own store has the entries between the mirror and the log.
 bool NodeRepair::HasGapAfterMirror(GroupId group) const {
-  const uint64_t next = FindEndsOfCopy(copy_, keys_.node).value_or(LogPositions())[group].index + 1;
+  const uint64_t next = (mirrored_.contains(group) ? mirrored_.at(group) : 0) + 1;
   if (const auto store = OpenOwnLog(files_, keys_.node); store.ok()) {
     const auto log = (*store)->Load(group, UINT64_MAX);
     if (log.ok()) return log->contents.first_index > next;
@@ -209,18 +272,22 @@ std::string NodeRepair::NameOf(FileSystemId fs) const {
   return absl::StrCat("file system ", absl::Hex(fs));
 }
 
-absl::Status NodeRepair::Salvage(GroupId group, Outcome* outcome) {
+// `store` is the node's own, or the mirror's.
+absl::Status NodeRepair::Salvage(const std::string& store, GroupId group, Outcome* outcome) {
   uint64_t last_index = 0;
   const auto note = [&](GroupId of, const replication::raft::Entry& entry) {
     if (of == group) last_index = entry.index;
     return absl::OkStatus();
   };
-  OPENEFS_RETURN_IF_ERROR(
-      replication::ScanLog(LogDirectoryIn(files_.directory), keys_.node.get(), note));
+  if (store == GroupDirectory(copy_, group)) {
+    last_index = StoresOfCopy(copy_).value_or(LogPositions())[group];
+  } else {
+    OPENEFS_RETURN_IF_ERROR(
+        replication::ScanLog(LogDirectoryIn(files_.directory), keys_.node.get(), note));
+  }
   OPENEFS_ASSIGN_OR_RETURN(const std::string built, ClearBuildingSite(files_, group));
   OPENEFS_RETURN_IF_ERROR(CheckRoomForSecondStore(files_, group));
-  const absl::StatusOr<Salvaged> salvaged =
-      SalvageStore(GroupDirectory(files_.directory, group), built, group, keys_, last_index);
+  const absl::StatusOr<Salvaged> salvaged = SalvageStore(store, built, group, keys_, last_index);
   if (!salvaged.ok()) {
     replication::RemoveTree(built).IgnoreError();
     return {salvaged.status().code(),
@@ -258,19 +325,22 @@ absl::Status NodeRepair::ReplaceDamagedStore(GroupId group, Outcome* outcome) {
   if (takes_mirror) restored = RestoreFromMirror(group);
   if (absl::IsResourceExhausted(restored)) return restored;
   if (!restored.ok() && salvage_ && is_there) {
-    absl::Status salvaged = Salvage(group, outcome);
-    if (!absl::IsDataLoss(salvaged) || takes_mirror || copy_.empty()) return salvaged;
+    absl::Status salvaged = Salvage(store, group, outcome);
+    if (!absl::IsDataLoss(salvaged) || copy_.empty()) return salvaged;
     outcome->lines.push_back(
         absl::StrCat("group ", group, " cannot be salvaged, and goes back to its mirror"));
     restored = RestoreFromMirror(group);
   }
+  const std::string mirrored = GroupDirectory(copy_, group);
+  const bool is_in_mirror = !copy_.empty() && FindRocksStore(mirrored).ok();
+  if (!restored.ok() && salvage_ && is_in_mirror) return Salvage(mirrored, group, outcome);
   if (restored.ok()) {
     outcome->lines.push_back(absl::StrCat("group ", group, " is restored from the mirror"));
     return restored;
   }
   return absl::DataLossError(absl::StrCat(
       "group ", group, ": ", restored.message(),
-      is_there
+      is_there || is_in_mirror
           ? ". `openefs cluster recover --salvage` keeps all that can be read, and names the rest"
           : ". Mount its disk, or restore a backup on a new cluster"));
 }
@@ -288,7 +358,25 @@ absl::Status NodeRepair::RebuildLog(Outcome* outcome) {
     outcome->lines.push_back(std::move(line));
     outcome->to_recover.insert(group);
   }
+  OPENEFS_RETURN_IF_ERROR(LeaveHistory());
   return replication::SetSegmentsAside(PosixFileSystem(), LogDirectoryIn(files_.directory));
+}
+
+// Each replica now takes no part until it is recovered, or rebuilt from a peer. So what peers and
+// data disks have seen of this node's past is no longer an objection.
+absl::Status NodeRepair::LeaveHistory() {
+  const std::string log = LogDirectoryIn(files_.directory);
+  OPENEFS_ASSIGN_OR_RETURN(const auto identity,
+                           replication::Identity::Open(log, files_.node_id, SystemRandom::Get()));
+  const Clock* const clock = SystemClock::Get();
+  for (const GroupId group : groups_) {
+    OPENEFS_RETURN_IF_ERROR(identity->RecordRebuild(replication::MarkAfterRollback(
+        identity->FindRebuild(group), group,
+        "it was repaired, and `openefs cluster recover` has not made it a voter",
+        clock->WallMs())));
+  }
+  OPENEFS_RETURN_IF_ERROR(SetExpectsWitness(files_, false));
+  return replication::DiskHistory(log, clock).Forget(witnessed_ms_);
 }
 
 absl::Status NodeRepair::Run(Outcome* outcome) && {
@@ -305,9 +393,9 @@ absl::Status NodeRepair::Run(Outcome* outcome) && {
     OPENEFS_ASSIGN_OR_RETURN(applied_[group],
                              VerifyGroupStore(GroupDirectory(files_.directory, group), keys_.node));
   }
-  if (has_peers_ && copy_.empty()) return absl::OkStatus();
+  if (LeavesRepairToPeers()) return absl::OkStatus();
   absl::Status log = CheckLog();
-  return IsOfDamage(log) ? RebuildLog(outcome) : log;
+  return IsOfDamage(log) || is_outdated_ ? RebuildLog(outcome) : log;
 }
 
 }  // namespace openefs::metadata

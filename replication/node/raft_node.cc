@@ -116,8 +116,8 @@ void RaftNode::MakeParts(Identity* identity) {
   Inbox* const inbox = inbox_.get();
   outbox_ = std::make_unique<Outbox>(peers_.get());
   reader_ = std::make_unique<LogReader>(store_.get(), inbox);
-  writer_ =
-      std::make_unique<LogWriter>(store_.get(), inbox, Outbox(peers_.get()), options_.node_id);
+  writer_ = std::make_unique<LogWriter>(store_.get(), inbox, Outbox(peers_.get()), options_.node_id,
+                                        options_.log_copy);
   groups_ =
       std::make_unique<NodeGroups>(options_, machines_, store_.get(), identity, &clocks_, inbox);
   quiet_ = std::make_unique<NodeQuiet>(groups_.get());

@@ -65,6 +65,7 @@ class RaftNode final : public ReplicaNode, private EventLoop {
                                                       size_t max_bytes) const override {
     return store_->Read(group, from, max_entries, max_bytes);
   }
+  std::optional<pb::DiskStamp> DurableStamp() const override { return rollback_->DurableStamp(); }
   GroupStatus Status(GroupId group) const override;
   NodeState State() const override;
   void ChangeMembers(GroupId group, MemberChange change, MemberCallback done) override;

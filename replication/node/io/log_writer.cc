@@ -35,8 +35,9 @@ size_t EntryBytes(const WriteTask& task) {
 
 }  // namespace
 
-LogWriter::LogWriter(LogStore* store, Inbox* inbox, Outbox outbox, NodeId node)
+LogWriter::LogWriter(LogStore* store, Inbox* inbox, Outbox outbox, NodeId node, LogCopy* copy)
     : store_(store),
+      copy_(copy),
       inbox_(inbox),
       fsyncs_(metrics::GetCounter("openefs_raft_log_fsyncs_total", "Syncs of the shared Raft log.",
                                   NodeLabel(node))),
@@ -129,6 +130,7 @@ void LogWriter::Run() {
     sealed = false;
     if (healthy) healthy = WriteAll(tasks);
     timer_.End(SystemClock::Get()->MonotonicMs());
+    if (healthy && copy_ != nullptr) copy_->Finish();  // its wait says nothing about this disk
     if (healthy) Acknowledge(std::move(tasks));
   }
 }
@@ -157,6 +159,7 @@ bool LogWriter::WriteAll(std::vector<WriteTask>& tasks) {
     task.write.group = group;
   }
   if (writes.empty()) return true;
+  if (copy_ != nullptr) copy_->Begin(writes);
   const int64_t begin = SystemClock::Get()->MonotonicNs();
   const absl::Status status = store_->Write(writes);
   fsync_latency_.ObserveNs(SystemClock::Get()->MonotonicNs() - begin);

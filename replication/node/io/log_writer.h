@@ -12,6 +12,7 @@
 #include "common/ids.h"
 #include "common/metrics/metrics.h"
 #include "common/mutex.h"
+#include "replication/log/log_copy.h"
 #include "replication/log/log_store.h"
 #include "replication/node/io/inbox.h"
 #include "replication/node/io/outbox.h"
@@ -32,7 +33,7 @@ struct WriteTask {
 
 class LogWriter {
  public:
-  LogWriter(LogStore* store, Inbox* inbox, Outbox outbox, NodeId node);
+  LogWriter(LogStore* store, Inbox* inbox, Outbox outbox, NodeId node, LogCopy* copy = nullptr);
   ~LogWriter() { Stop(); }
 
   void Start();
@@ -60,6 +61,7 @@ class LogWriter {
 
   // Constant.
   LogStore* const store_;
+  LogCopy* const copy_;  // null: there is none
   Inbox* const inbox_;
   metrics::Counter& fsyncs_;
   metrics::LatencyHistogram& fsync_latency_;

@@ -3,9 +3,7 @@
 #include <algorithm>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/str_format.h"
-#include "common/crc32c.h"
-#include "common/files.h"
+#include "common/checksummed_file.h"
 #include "common/log.h"
 #include "common/random.h"
 
@@ -16,23 +14,13 @@ namespace {
 constexpr int64_t kStampIntervalMs = 5'000;
 // Starts of this node that a peer may miss and still reveal a rollback. They fill about a page.
 constexpr int kRememberedRuns = 256;
-constexpr size_t kHistoryChecksumDigits = 8;
-
-std::string WithHistoryChecksum(const std::string& body) {
-  return absl::StrFormat("%08x", Crc32c(body)) + body;
-}
-
-bool ParseHistory(const std::string& bytes, pb::DiskHistory* history) {
-  const std::string body = bytes.substr(std::min(bytes.size(), kHistoryChecksumDigits));
-  return WithHistoryChecksum(body) == bytes && history->ParseFromString(body);
-}
 
 }  // namespace
 
 DiskHistory::DiskHistory(const std::string& directory, const Clock* clock)
     : path_(directory + "/HISTORY"), clock_(clock) {
-  const absl::StatusOr<std::string> bytes = ReadSmallFile(path_);
-  if (bytes.ok() ? !ParseHistory(*bytes, &history_) : !absl::IsNotFound(bytes.status())) {
+  const absl::Status read = ReadChecksummedFile(path_, &history_);
+  if (!read.ok() && !absl::IsNotFound(read)) {
     Log(LogLevel::kWarning, "raft.history_unreadable", {{"file", path_}});
     history_.set_forgotten_until_ms(clock_->WallMs() + kStampIntervalMs);
   }
@@ -64,7 +52,7 @@ void DiskHistory::Write() {
     copy = history_;
   }
   // After a failure peers keep the earlier stamp. The log reports a full or failing disk.
-  if (!WriteFileDurably(path_, WithHistoryChecksum(copy.SerializeAsString())).ok()) return;
+  if (!WriteChecksummedFile(path_, copy).ok()) return;
   const MutexLock lock(mu_);
   durable_ = *copy.runs().rbegin();
 }
@@ -110,6 +98,16 @@ void DiskHistory::NoteHandled(const pb::DiskStamp& lost) {
     if (run.time_ms() < lost.time_ms()) history_.set_rolled_back_to_ms(run.time_ms());
   }
   writer_.Wake();
+}
+
+// Later stamps must count again, so they begin above the limit.
+absl::Status DiskHistory::Forget(int64_t until_ms) {
+  const MutexLock lock(mu_);
+  until_ms = std::max({until_ms, history_.forgotten_until_ms(), clock_->WallMs()});
+  history_.set_forgotten_until_ms(until_ms);
+  pb::DiskStamp& stamp = *history_.mutable_runs()->rbegin();
+  stamp.set_time_ms(std::max(stamp.time_ms(), until_ms));
+  return WriteChecksummedFile(path_, history_);
 }
 
 int64_t DiskHistory::RolledBackToMs() const {

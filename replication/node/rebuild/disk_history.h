@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/status/status.h"
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/mutex.h"
@@ -18,7 +19,7 @@
 
 namespace openefs::replication {
 
-// Any thread. Only Start and Stop wait for the disk.
+// Any thread. Only Start, Stop and Forget wait for the disk.
 class DiskHistory {
  public:
   // An unreadable file is replaced, and no stamp from before that counts as lost.
@@ -38,6 +39,8 @@ class DiskHistory {
   enum class Finding { kPresent, kLost, kLostAndHandled };
   Finding Find(const pb::DiskStamp& stamp) const;
   void NoteHandled(const pb::DiskStamp& lost);
+  // In place of Start, for a recovery: no stamp up to now, or up to `until_ms`, counts as lost.
+  absl::Status Forget(int64_t until_ms);
   // The time of the image that was last restored; 0: unknown, or none was.
   int64_t RolledBackToMs() const;
 

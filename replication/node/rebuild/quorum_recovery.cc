@@ -27,24 +27,26 @@ absl::Status ReplayInto(StateMachine* machine, const std::vector<raft::Entry>& e
   return absl::OkStatus();
 }
 
+uint64_t EpochOf(uint64_t term) { return term >> kEpochShift; }
+
 uint64_t FirstTermOfNewEpoch(uint64_t term, int64_t wall_ms, NodeId self) {
   constexpr int64_t kUnixSecondsAt2020 = 1'577'836'800;
   constexpr uint64_t kResidues = 16;
   const uint64_t seconds = std::max<int64_t>(wall_ms / 1'000 - kUnixSecondsAt2020, 0);
-  uint64_t epoch = std::max((term >> kEpochShift) + 1, seconds);
+  uint64_t epoch = std::max(EpochOf(term) + 1, seconds);
   while (epoch % kResidues != self % kResidues) ++epoch;
   return epoch << kEpochShift;
 }
 
 bool MayDropReplica(const GroupStatus& system, const GroupStatus& replica, NodeId self) {
   if (system.leader == 0) return false;
-  const bool was_recovered = system.term >> kEpochShift != 0;
+  const bool was_recovered = EpochOf(system.term) != 0;
   return !was_recovered ||
          (replica.rebuild.empty() && !replica.configuration.IsIncomingVoter(self));
 }
 
 bool IsFencedBy(const raft::Raft& replica, const pb::RaftMessage& message) {
-  if (message.term() >> kEpochShift <= replica.term() >> kEpochShift) return false;
+  if (EpochOf(message.term()) <= EpochOf(replica.term())) return false;
   // A new member has neither a past nor a vote.
   return replica.term() != 0 || replica.configuration().IsVoter(replica.id());
 }
@@ -99,10 +101,15 @@ raft::Configuration QuorumRecovery::MembersOnRecord(GroupId group) const {
   raft::Configuration members;
   members.voters = {options_.node_id};
   if (identity_->WasPlaced(group)) return members;
+  const auto peers = absl::c_count_if(identity_->members(),
+                                      [](const auto& each) { return !each.second.removed(); });
   for (auto [node, member] : identity_->members()) {
-    member.set_observer(!absl::c_linear_search(identity_->first_voters(), node));
+    const bool votes = absl::c_linear_search(identity_->first_voters(), node);
+    // The second host of a cluster that began on one waits for a third.
+    member.set_standby(!votes && peers == 1 && member.az() != options_.az);
+    member.set_observer(!votes && !member.standby());
     if (member.removed() || (member.observer() && group != kSystemGroup)) continue;
-    (member.observer() ? members.learners : members.voters).push_back(node);
+    (votes ? members.voters : members.learners).push_back(node);
     members.notes[node] = member.SerializeAsString();
   }
   return raft::Normalized(std::move(members));

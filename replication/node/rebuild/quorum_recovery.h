@@ -18,6 +18,9 @@
 
 namespace openefs::replication {
 
+// Of the last recovery before `term`. 0: there was none.
+uint64_t EpochOf(uint64_t term);
+
 // Epochs count seconds since 2020, so the later of two recoveries wins even if it never heard of
 // the earlier one. They are rounded up by node id, so that of two simultaneous recoveries one
 // fences the other, unless the ids differ by a multiple of 16.

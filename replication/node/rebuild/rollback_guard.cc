@@ -8,6 +8,21 @@
 #include "common/log.h"
 
 namespace openefs::replication {
+namespace {
+
+// The lost history may have rebuilt the replica any number of times, but not once a second.
+uint64_t UnusedLife(uint64_t known, int64_t wall_ms) {
+  return std::max(known + 1, static_cast<uint64_t>(wall_ms / 1'000));
+}
+
+}  // namespace
+
+pb::GroupRebuild MarkAfterRollback(const pb::GroupRebuild* before, GroupId group, std::string why,
+                                   int64_t wall_ms) {
+  pb::GroupRebuild mark = MarkToRebuild(before, group, std::move(why), wall_ms);
+  if (mark.step() == pb::GroupRebuild::ASKS) mark.set_life(UnusedLife(mark.life(), wall_ms));
+  return mark;
+}
 
 // Nodes that share a disk are restored together.
 RollbackGuard::RollbackGuard(const ReplicaNodeOptions& options, Identity* identity, Peers* peers,
@@ -74,15 +89,10 @@ absl::StatusOr<bool> RollbackGuard::CheckEvidence(NodeId from, const pb::PeerWel
   return true;
 }
 
-// The lost history may have rebuilt the replica any number of times, but not once a second.
-uint64_t RollbackGuard::UnusedLife(uint64_t known) const {
-  return std::max(known + 1, static_cast<uint64_t>(clock_->WallMs() / 1'000));
-}
-
 absl::Status RollbackGuard::Quarantine(GroupId id, const std::string& why) {
-  pb::GroupRebuild mark = MarkToRebuild(identity_->FindRebuild(id), id, why, clock_->WallMs());
+  const pb::GroupRebuild mark =
+      MarkAfterRollback(identity_->FindRebuild(id), id, why, clock_->WallMs());
   if (mark.step() != pb::GroupRebuild::ASKS) return absl::OkStatus();  // it is being emptied
-  mark.set_life(UnusedLife(mark.life()));
   return rebuilds_->Quarantine(mark);
 }
 
@@ -94,7 +104,7 @@ absl::Status RollbackGuard::MarkForgottenGroups(const pb::PeerWelcome& welcome) 
     mark.set_group(id);
     mark.set_step(pb::GroupRebuild::LEFT);
     mark.set_placed(true);
-    mark.set_life(UnusedLife(0));
+    mark.set_life(UnusedLife(0, clock_->WallMs()));
     if (absl::Status marked = identity_->RecordRebuild(mark); !marked.ok()) return marked;
   }
   return absl::OkStatus();

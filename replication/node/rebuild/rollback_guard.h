@@ -10,6 +10,10 @@
 
 namespace openefs::replication {
 
+// As MarkToRebuild, with a life that no lost history has used.
+pb::GroupRebuild MarkAfterRollback(const pb::GroupRebuild* before, GroupId group, std::string why,
+                                   int64_t wall_ms);
+
 // In a turn of the loop only.
 class RollbackGuard {
  public:
@@ -19,6 +23,9 @@ class RollbackGuard {
 
   void Start();
   void Stop() { history_.Stop(); }
+
+  // Any thread.
+  std::optional<pb::DiskStamp> DurableStamp() const { return history_.DurableStamp(); }
 
   void Tick();
   void SendStamp(NodeId to);
@@ -30,7 +37,6 @@ class RollbackGuard {
   absl::StatusOr<bool> CheckEvidence(NodeId from, const pb::PeerWelcome& welcome);
 
  private:
-  uint64_t UnusedLife(uint64_t known) const;
   absl::Status Quarantine(GroupId id, const std::string& why);
   absl::Status MarkForgottenGroups(const pb::PeerWelcome& welcome);
 

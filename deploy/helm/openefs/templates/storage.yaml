@@ -147,7 +147,9 @@ spec:
             - {name: state, mountPath: /var/lib/openefs}
             - {name: config, mountPath: /etc/openefs, readOnly: true}
             - {name: root-key, mountPath: /run/openefs/keys, readOnly: true}
-            - {name: {{ (first $disks).volume }}, mountPath: /disks/{{ (first $disks).name }}}  # for the mirror
+            {{- range $disks }}
+            - {name: {{ .volume }}, mountPath: /disks/{{ .name }}}  # for the mirror
+            {{- end }}
             - {name: settings, mountPath: /run/openefs/settings, readOnly: true}
         {{- range $nth, $disk := $disks }}
         {{- $port := add 9102 (mul 10 $nth) }}
