@@ -173,6 +173,8 @@ long_test("s3: radosgw" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_test.py 
 long_test("s3: SeaweedFS" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_test.py $<TARGET_FILE:openefs> OnSeaweedFs)
 long_test("s3: cold data in radosgw" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
   ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_test.py $<TARGET_FILE:openefs> OnRadosgw)
+long_test("s3: wrong servers in place of SeaweedFS" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
+  ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/wrong_server_test.py $<TARGET_FILE:openefs> SwapsOnSeaweedFs)
 long_test("s3: a large import on one host" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_import_test.py $<TARGET_FILE:openefs> OneHost)
 long_test("s3: a large import on three hosts" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_import_test.py $<TARGET_FILE:openefs> ThreeHosts)
 foreach(release dfcfc7c9 7d5d84a7 373c7fd2 9d6fe1e5)
@@ -203,6 +205,8 @@ if(NOT OPENEFS_SANITIZE)
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/browse_test.py $<TARGET_FILE:openefs> -v)
   system_test("cli: cold data in SeaweedFS" ${waiting_slots} 900
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_test.py $<TARGET_FILE:openefs> -v OnSeaweedFs)
+  system_test("cli: wrong S3 servers" ${waiting_slots} 600 ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
+    ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/wrong_server_test.py $<TARGET_FILE:openefs> -v SwapsInMemory Archives OlderCopies)
   system_test("cli: S3 region" ${waiting_slots} 600
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_region_test.py $<TARGET_FILE:openefs> -v)
   set(damage ${CMAKE_CURRENT_SOURCE_DIR}/damage)

@@ -12,6 +12,7 @@
 #include "common/assign_or_return.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
+#include "control/backup_engine/store_marks_layout.h"
 #include "control/repository/config.h"
 #include "control/repository/recovery_key.h"
 
@@ -35,6 +36,19 @@ absl::StatusOr<std::string> RepositoryKeyOfCluster(const ClusterLocation& locati
   OPENEFS_ASSIGN_OR_RETURN(const auto secrets,
                            metadata::OpenStoreSecrets(cluster.root_key.get(), record));
   return secrets.repository_key();
+}
+
+// An older copy would take the new key, while the store keeps the old one. Only the cluster can
+// tell.
+absl::Status CheckIsRightStore(const RotateRecoveryKeyOptions& options, control::ObjectStore& store,
+                               const pb::StoreLocation& location, const std::string& id) {
+  if (!options.store.recovery_key_file.empty()) return absl::OkStatus();
+  OPENEFS_ASSIGN_OR_RETURN(const StoreCluster cluster, ConnectForStores(options.location));
+  const metadata::RecordStore records(cluster.connection.client.get());
+  pb::BackupStore record;
+  record.set_id(id);
+  *record.mutable_location() = location;
+  return control::MarksOfStore(store, records, record).CheckAllPlaces();
 }
 
 // The new key opens the store if the command is repeated after an interruption.
@@ -65,9 +79,11 @@ absl::Status RunRotateRecoveryKey(const RotateRecoveryKeyOptions& options) {
                            options.store.recovery_key_file.empty()
                                ? RepositoryKeyOfCluster(options.location, *config)
                                : RepositoryKeyOfFiles(options, *config));
+  OPENEFS_RETURN_IF_ERROR(CheckIsRightStore(options, *store, access.location, config->id()));
   OPENEFS_ASSIGN_OR_RETURN(const SealingKey new_key,
                            control::ReadOrCreateRecoveryKey(options.new_key_file));
   OPENEFS_RETURN_IF_ERROR(control::RotateRecoveryKey(*store, *config, repository_key, new_key));
+  OPENEFS_RETURN_IF_ERROR(CheckIsRightStore(options, *store, access.location, config->id()));
   SafePrintf("%s is now the recovery key of store %s. Keep a copy outside the cluster.\n",
              options.new_key_file, config->id());
   SafePrintf(

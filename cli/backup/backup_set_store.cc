@@ -17,6 +17,7 @@
 #include "common/helm_release.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
+#include "control/backup/store_change.h"
 #include "control/backup/store_prober.h"
 #include "control/bucket/bucket_records.h"
 #include "control/records/system_client.h"
@@ -28,6 +29,7 @@ namespace {
 struct SetStoreOptions {
   ClusterLocation location;
   BackupStoreOptions store;
+  bool accept_lost_backups = false;
 };
 
 // The image has no program that could copy the file out, and it would be lost with the pod's data.
@@ -63,14 +65,21 @@ absl::Status RunSetStore(const SetStoreOptions& options) {
     return absl::InvalidArgumentError("the recovery key must not be inside the store");
   const absl::StatusOr<StoreCluster> cluster = ConnectForStores(options.location);
   if (!cluster.ok()) return cluster.status();
-  if (is_directory) OPENEFS_RETURN_IF_ERROR(PrepareStoreDirectory(url, options.location.config));
   metadata::RecordStore records(cluster->connection.client.get());
+  const auto check_points = [&] {
+    return options.accept_lost_backups ? absl::OkStatus()
+                                       : control::CheckKeepsRecoveryPoints(records, *access);
+  };
+  OPENEFS_RETURN_IF_ERROR(check_points());
+  OPENEFS_ASSIGN_OR_RETURN(const auto notices, control::CheckStoreRules(*access));
+  if (is_directory) OPENEFS_RETURN_IF_ERROR(PrepareStoreDirectory(url, options.location.config));
   OPENEFS_RETURN_IF_ERROR(CheckApartFromColdData(*cluster, access->location));
   control::StoreTrialResult trial;
   const auto try_everywhere = [&](const pb::BackupStore& store) -> absl::Status {
     const auto tried = control::TryStoreOnControlNodes(*cluster->connection.client,
                                                        cluster->root_key.get(), store);
     if (tried.ok()) trial = *tried;
+    if (tried.ok()) return check_points();  // a backup may have ended meanwhile
     if (!is_directory || !absl::IsFailedPrecondition(tried.status())) return tried.status();
     return absl::FailedPreconditionError(absl::StrCat(
         tried.status().message(),
@@ -82,6 +91,7 @@ absl::Status RunSetStore(const SetStoreOptions& options) {
   if (!id.ok()) return id.status();
   SafePrintf("new backups go to %s (store %s)\n", url, *id);
   SafePrintf("It was tested from %s.\n", control::Counted(trial.passed, "control node"));
+  for (const std::string& notice : notices) PrintNotice(notice);
   for (const std::string& node : trial.silent)
     PrintNotice("Control node " + node +
                 " did not answer; check `openefs cluster status` once it runs.");
@@ -105,6 +115,8 @@ void AddBackupSetStoreCommand(CLI::App& backup, int* exit_code) {
                                             "Send new backups to a directory or S3 bucket. Creates "
                                             "the recovery key file if it is missing");
   AddBackupStoreOptions(*command, &options->store);
+  command->add_flag("--accept-lost-backups", options->accept_lost_backups,
+                    "Go on with a store that was emptied, or with an older copy of it");
   AddClusterLocationOptions(*command, &options->location);
   command->callback([options, exit_code] {
     const absl::Status status = RunSetStore(*options);

@@ -26,9 +26,9 @@ absl::Status RunBackupTakeOver(const TakeOverOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(const auto store, control::FindBackupStore(records, options.id));
   if (store.read_only())
     return absl::FailedPreconditionError("backup store " + options.id + " is attached read-only");
-  OPENEFS_ASSIGN_OR_RETURN(
-      const auto repository,
-      control::OpenBackupStore(store, cluster.root_key.get(), std::make_shared<StopSignal>()));
+  OPENEFS_ASSIGN_OR_RETURN(const auto repository,
+                           control::OpenBackupStore(records, options.id, cluster.root_key.get(),
+                                                    std::make_shared<StopSignal>()));
   OPENEFS_RETURN_IF_ERROR(control::TakeOverBackupStore(records, repository, options.id));
   SafePrintf("this cluster now expires and prunes the backups in %s\n", store.location().url());
   SafePrintf("Points that it did not know have no expiry; see `openefs backup list`.\n");

@@ -72,10 +72,11 @@ absl::StatusOr<OpenedPoint> OpenPointInCluster(const BrowseOptions& options) {
                                ": see `openefs backup list`");
   OPENEFS_ASSIGN_OR_RETURN(const RootKeyPtr root_key,
                            FindRootKey(options.location, calls->records()));
+  OPENEFS_ASSIGN_OR_RETURN(const auto store,
+                           control::FindBackupStore(calls->records(), point->store()));
   OPENEFS_ASSIGN_OR_RETURN(
       const control::Repository repository,
-      control::OpenBackupStore(calls->records(), point->store(), root_key.get(),
-                               std::make_shared<StopSignal>()));
+      control::OpenBackupStore(store, root_key.get(), std::make_shared<StopSignal>()));
   OPENEFS_ASSIGN_OR_RETURN(auto manifest,
                            repository.ReadManifest({point->source().id(), point->id()}));
   return OpenedPoint{repository, std::move(manifest)};

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "cli/bucket/bucket_command.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
@@ -31,9 +32,14 @@ absl::StatusOr<std::set<BlobId>> CheckBucketData(const ClusterLocation& location
                            control::CheckObjects(command->context(), bucket, downloads));
   for (const BlobId id : check.damaged)
     SafePrintf("missing or changed in the bucket: %s\n", control::ObjectName(id));
-  SafePrintf("bucket: %s in use (%s), %d missing or changed; %d unused (%s)\n",
+  for (const BlobId id : check.archived)
+    SafePrintf("archived in the bucket, and to be restored there: %s\n", control::ObjectName(id));
+  SafePrintf("bucket: %s in use (%s), %d missing or changed%s; %d unused (%s)\n",
              control::Counted(check.live.objects(), "object"), ByteSizeText(check.live.bytes()),
-             check.damaged.size(), check.unused.objects(), ByteSizeText(check.unused.bytes()));
+             check.damaged.size(),
+             check.archived.empty() ? "" : absl::StrCat(", ", check.archived.size(), " archived"),
+             check.unused.objects(), ByteSizeText(check.unused.bytes()));
+  check.damaged.merge(check.archived);
   return std::move(check.damaged);
 }
 

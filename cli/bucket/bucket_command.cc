@@ -44,7 +44,7 @@ absl::StatusOr<control::Bucket> BucketCommand::OpenBucket() {
   OPENEFS_ASSIGN_OR_RETURN(
       const pb::BucketAccess access,
       metadata::ReadBucketAccess(records_, root_key.get(), metadata::BucketRight::kWrite));
-  return control::Bucket::Connect(access, {});
+  return control::Bucket::Connect(access, cluster_.client.get(), {});
 }
 
 }  // namespace openefs::cli

@@ -93,7 +93,17 @@ absl::Status RunBucketDrain(const BucketDrainOptions& options) {
   }
   OPENEFS_RETURN_IF_ERROR(FollowDrain(*command));
   SafePrintf("All data is on the disks, and the cluster no longer uses %s.\n", url);
-  SafePrintf("Its objects remain. Delete them after a week: a recovery may still need them.\n");
+  // The record outlasts the drain. A copy of the cluster that is off, or new, has left no trace.
+  const auto after = control::ReadBucketReport(command->records(), command->map().bucket(), 0);
+  if (after.value_or(report).sweep.stop() != pb::BucketSweep::NONE) {
+    SafePrintf(
+        "Do not delete its objects: a clone of this cluster, or its state before a recovery,\n"
+        "keeps files in them.\n");
+  } else {
+    SafePrintf(
+        "Its objects remain. A recovery may need them for a week, and a clone of this cluster\n"
+        "or the original of this clone needs them until it has drained the bucket too.\n");
+  }
   return absl::OkStatus();
 }
 

@@ -52,6 +52,7 @@ absl::StatusOr<BackupHealth> ReadBackupHealth(metadata::RecordStore& records, ui
   }
   OPENEFS_ASSIGN_OR_RETURN(health.failed_probes, ReadStoreProbes(records, now_ms));
   for (const pb::BackupStoreProbe& probe : health.failed_probes) {
+    if (!probe.expiry_rule().empty()) health.expiry_rule = probe.expiry_rule();
     if (probe.volume_id() == 0 || health.lacks_store) continue;
     health.store_volumes.insert(probe.volume_id());
     health.store_disks.insert(probe.disks().begin(), probe.disks().end());

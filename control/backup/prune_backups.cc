@@ -3,6 +3,7 @@
 // the next to wait for that. The sweep runs beside backups.
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,6 +21,7 @@
 #include "control/backup_engine/writer_fence.h"
 #include "control/records/follow_records.h"
 #include "control/records/typed_records.h"
+#include "control/repository/proven_points.h"
 #include "control/repository/prune.h"
 #include "control/scheduler/queued_job.h"
 #include "control/scheduler/stopped_jobs.h"
@@ -126,8 +128,9 @@ class SeriesPruner {
     if (!store.ok() && !absl::IsNotFound(store.status())) return store.status();
     if (!store.ok() || store->read_only()) return absl::OkStatus();  // detached since
     OPENEFS_ASSIGN_OR_RETURN(const Repository repository,
-                             OpenBackupStore(*store, root_key, context_.signal));
+                             OpenBackupStore(records_, series_.store, root_key, context_.signal));
     OPENEFS_RETURN_IF_ERROR(CheckFence(repository));
+    std::set<std::string> deleted;
     for (const metadata::Record& tombstone : tombstones) {
       // A take-over drops tombstones before it lifts the fence.
       OPENEFS_ASSIGN_OR_RETURN(const metadata::Record current, records_.Read(tombstone.key));
@@ -135,6 +138,12 @@ class SeriesPruner {
       const PointName point{series_.file_system, tombstone.value};
       OPENEFS_RETURN_IF_ERROR(repository.DeletePoint(point));
       OPENEFS_RETURN_IF_ERROR(repository.store().Delete(LifecycleObjectName(point)));
+      deleted.insert(point.id);
+    }
+    // Without its tombstone, a point whose deletion went to another server would come back.
+    OPENEFS_ASSIGN_OR_RETURN(const auto left, ListProvenPoints(repository, series_.file_system));
+    for (const std::string& id : left) {
+      if (deleted.contains(id)) return absl::UnavailableError("the store has not deleted " + id);
     }
     return FreeSpace(repository);
   }

@@ -14,6 +14,8 @@
 #include "common/return_if_error.h"
 #include "common/text.h"
 #include "control/backup/record_keys.h"
+#include "control/backup/store_change.h"
+#include "control/backup_engine/store_marks_layout.h"
 #include "control/backup_engine/stores.h"
 #include "control/records/test_scale.h"
 #include "control/records/typed_records.h"
@@ -36,10 +38,23 @@ std::string NewProbeObjectName() {
   return "probe-" + absl::BytesToHexString(SystemRandom::Get()->Bytes(8));
 }
 
-absl::Status TryStoreHere(const pb::BackupStoreTrial& trial, bool writes,
-                          const RootKeyPtr& root_key, const std::shared_ptr<StopSignal>& signal) {
-  OPENEFS_ASSIGN_OR_RETURN(const Repository repository,
-                           OpenBackupStore(trial.store(), root_key.get(), signal));
+// A new mark makes every copy of the store older, also one of a store that takes no backups.
+absl::Status TendStore(ObjectStore& objects, const metadata::RecordStore& records,
+                       const pb::BackupStore& store, bool writes, std::string& expiry_rule) {
+  if (writes || !expiry_rule.empty())
+    expiry_rule = DescribeStoreExpiry(objects).value_or(expiry_rule);
+  StoreMarks marks = MarksOfStore(objects, records, store);
+  const absl::Status current = marks.CheckAllPlaces();
+  if (LacksMark(current)) {
+    return absl::UnavailableError(absl::StrCat(
+        current.message(), ". To go on with this copy, repeat `openefs backup set-store`"));
+  }
+  OPENEFS_RETURN_IF_ERROR(current);
+  return writes ? marks.Renew() : absl::OkStatus();
+}
+
+absl::Status TryStoreHere(const Repository& repository, const pb::BackupStoreTrial& trial,
+                          bool writes) {
   if (!trial.object().empty()) {
     const absl::Status read = repository.store().Get(trial.object(), 0, 1).status();
     if (absl::IsNotFound(read))
@@ -101,10 +116,13 @@ std::optional<std::string> StoreProber::Attempt::Poll() {
   return "the store has not responded in time";
 }
 
-void StoreProber::Start(Attempt& attempt, const pb::BackupStoreTrial& trial, bool writes) {
+void StoreProber::Start(Attempt& attempt, const pb::BackupStoreTrial& trial, bool writes,
+                        bool is_current) {
   const auto place = std::make_shared<std::promise<pb::BackupStoreProbe>>();
   attempt.place = place->get_future();
-  const auto probe = [trial, writes, place, root_key = root_key_, signal = worker_.signal()] {
+  const auto probe = [trial, writes, place, root_key = root_key_, signal = worker_.signal(),
+                      client = client_,
+                      rule = is_current ? expiry_rule_ : nullptr]() -> absl::Status {
     const std::string& url = trial.store().location().url();
     pb::BackupStoreProbe found;
     if (url.starts_with('/')) {  // this can hang too
@@ -112,7 +130,13 @@ void StoreProber::Start(Attempt& attempt, const pb::BackupStoreTrial& trial, boo
       for (const std::string& disk : DisksBeneath(url)) found.add_disks(disk);
     }
     place->set_value(std::move(found));
-    return TryStoreHere(trial, writes, root_key, signal);
+    OPENEFS_ASSIGN_OR_RETURN(const Repository repository,
+                             OpenBackupStore(trial.store(), root_key.get(), signal));
+    if (rule != nullptr) {
+      OPENEFS_RETURN_IF_ERROR(TendStore(repository.store(), metadata::RecordStore(client, signal),
+                                        trial.store(), writes, *rule));
+    }
+    return TryStoreHere(repository, trial, writes);
   };
   attempt.result = std::async(std::launch::async, probe);
   attempt.started_ms = ProberNowMs();
@@ -141,6 +165,7 @@ absl::Status StoreProber::FollowTrial(const metadata::Record& record) {
 absl::Status StoreProber::FollowCurrentStore(const std::string& id) {
   if (id.empty()) {
     report_.clear_error();
+    report_.clear_expiry_rule();
     return absl::OkStatus();
   }
   OPENEFS_ASSIGN_OR_RETURN(
@@ -153,10 +178,11 @@ absl::Status StoreProber::FollowCurrentStore(const std::string& id) {
     const bool writes = now_ms >= next_write_ms_ || !report_.error().empty();
     if (writes) next_write_ms_ = now_ms + kWriteProbeEveryMs;
     store_revision_ = record.revision;
-    Start(current_, trial, writes);
+    Start(current_, trial, writes, /*is_current=*/true);
   }
   if (const auto error = current_.Poll()) {
     report_.set_error(*error);
+    if (!current_.result.valid()) report_.set_expiry_rule(*expiry_rule_);
     if (current_.place.valid() &&
         current_.place.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
       report_.clear_volume_id();

@@ -46,7 +46,9 @@ class StoreProber {
   absl::Status FollowCurrentStore(const std::string& id);
   absl::Status FollowOtherStores(const std::string& current);
   absl::Status CompareWithPeers();
-  void Start(Attempt& attempt, const pb::BackupStoreTrial& trial, bool writes);
+  // `is_current`: it also tends the store's marks, and reads its lifecycle rules.
+  void Start(Attempt& attempt, const pb::BackupStoreTrial& trial, bool writes,
+             bool is_current = false);
 
   metadata::MetadataClient* const client_;
   const RootKeyPtr root_key_;
@@ -56,6 +58,8 @@ class StoreProber {
   int64_t next_write_ms_ = 0;
   uint64_t store_revision_ = 0;
   std::string trial_object_;
+  // Written by `current_`, and read once that has ended.
+  const std::shared_ptr<std::string> expiry_rule_ = std::make_shared<std::string>();
   Attempt current_;
   Attempt trial_;
   std::map<std::string, OtherStore> others_;  // by id

@@ -1,4 +1,5 @@
 // A backup becomes a recovery point when its manifest is created. No manifest is ever replaced.
+// The right store must show the packs before that, and the manifest afterwards.
 #include <optional>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "control/backup_engine/writer_fence.h"
 #include "control/repository/marker_set.h"
 #include "control/repository/pack_index.h"
+#include "control/repository/proven_points.h"
 #include "metadata/contract/change_rows.h"
 
 namespace openefs::control {
@@ -17,10 +19,18 @@ namespace {
 using OptionalManifest = std::optional<pb::BackupManifest>;
 
 absl::StatusOr<bool> IsTreeWhole(const Repository& repository, const pb::BackupManifest& manifest) {
-  const auto unhealthy =
-      FindUnhealthyPacks(repository, manifest.file_system().id(), manifest.root());
+  const auto unhealthy = FindUnhealthyPacks(repository, manifest.file_system().id(),
+                                            manifest.root(), /*is_proven=*/true);
   if (!unhealthy.ok() && !absl::IsDataLoss(unhealthy.status())) return unhealthy.status();
   return unhealthy.ok() && unhealthy->empty();
+}
+
+absl::Status ProveManifest(const Repository& repository, const pb::BackupManifest& manifest) {
+  OPENEFS_ASSIGN_OR_RETURN(
+      const auto points,
+      ListProvenPoints(repository, manifest.file_system().id(), ObjectStore::Proof::kNewMark));
+  if (points.contains(manifest.id())) return absl::OkStatus();
+  return absl::UnavailableError("the store lacks the manifest, which a server has just accepted");
 }
 
 // Finds what an earlier attempt or another writer has published under the same name.
@@ -29,6 +39,7 @@ absl::StatusOr<OptionalManifest> FindPublished(const Repository& repository,
   const auto found = repository.ReadManifest({own.file_system().id(), own.id()});
   if (absl::IsNotFound(found.status())) return std::nullopt;
   if (!found.ok()) return found.status();
+  OPENEFS_RETURN_IF_ERROR(ProveManifest(repository, *found));
   if (found->snapshot_uuid() != own.snapshot_uuid() || !HasPackIndex(found->root())) return *found;
   OPENEFS_ASSIGN_OR_RETURN(const bool is_whole, IsTreeWhole(repository, *found));
   if (!is_whole) return absl::DataLossError("the store has lost packs of the finished backup");
@@ -56,6 +67,7 @@ absl::StatusOr<OptionalManifest> PublishOrAdopt(const Repository& repository,
   const absl::Status written = repository.WriteManifest(manifest);
   if (absl::IsAlreadyExists(written)) return FindPublished(repository, manifest);
   OPENEFS_RETURN_IF_ERROR(written);
+  OPENEFS_RETURN_IF_ERROR(ProveManifest(repository, manifest));
   // If the marker is still there, every prune that lists these packs also lists the manifest.
   OPENEFS_ASSIGN_OR_RETURN(is_marked, markers.Contains(checkpoint.marker()));
   if (!is_marked) return absl::DataLossError("another writer pruned the store as the backup ended");

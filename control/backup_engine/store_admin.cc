@@ -3,8 +3,10 @@
 #include <memory>
 #include <utility>
 
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "common/text.h"
+#include "control/backup_engine/store_marks_layout.h"
 #include "control/records/draft.h"
 #include "control/repository/config.h"
 #include "control/repository/recovery_key.h"
@@ -33,6 +35,21 @@ absl::Status ProbeStore(const UnlockedStore& store) {
   return objects.Delete("probe");
 }
 
+// Makes what answers at the location the right store. Returns the mark for the record. Empty: it is
+// the right one already.
+absl::StatusOr<std::string> AdoptLocation(metadata::RecordStore& records, ObjectStore& objects,
+                                          const pb::BackupStore& store) {
+  StoreMarks marks = MarksOfStore(objects, records, store);
+  const absl::StatusOr<pb::BackupStore> known = FindBackupStore(records, store.id());
+  if (!known.ok() && !absl::IsNotFound(known.status())) return known.status();
+  if (known.ok() && IsSameLocation(known->location(), store.location())) {
+    const absl::Status current = marks.CheckAllPlaces();
+    if (current.ok()) return "";
+    if (!LacksMark(current)) return current;
+  }
+  return marks.Begin();
+}
+
 absl::Status RegisterStore(metadata::RecordStore& records, const SealingKey* root_key,
                            const UnlockedStore& store, bool read_only,
                            const CheckStore& check = nullptr) {
@@ -53,12 +70,22 @@ absl::Status RegisterStore(metadata::RecordStore& records, const SealingKey* roo
   }
   metadata::SealStoreSecrets(root_key, secrets, &record);
   if (check) OPENEFS_RETURN_IF_ERROR(check(record));
+  std::string mark;
+  if (!read_only) {
+    OPENEFS_ASSIGN_OR_RETURN(mark, AdoptLocation(records, store.repository.store(), record));
+  }
   bool conflicts = false;
   const auto write = [&](Draft& draft) {
     const auto known = draft.Find<pb::BackupStore>(kBackupStores + record.id());
     conflicts = known.has_value() && known->read_only() != read_only;
     draft.Put(kBackupStores + record.id(), record);
     if (!read_only) draft.PutText(kCurrentBackupStore, record.id());
+    const std::string mark_key = StoreMarkKey(record.id());
+    pb::StoreMark newest = draft.Find<pb::StoreMark>(mark_key).value_or(pb::StoreMark());
+    if (IsNewerMark(mark, newest.name())) {
+      newest.set_name(mark);
+      draft.Put(mark_key, newest);
+    }
     return !conflicts;
   };
   OPENEFS_RETURN_IF_ERROR(Decide(records, write));
@@ -116,6 +143,7 @@ absl::Status DetachBackupStore(metadata::RecordStore& records, const std::string
   return Decide(records, [&id](Draft& draft) {
     if (draft.FindText(kCurrentBackupStore) == id) draft.Remove(kCurrentBackupStore);
     draft.Remove(kBackupStores + id);
+    draft.Remove(StoreMarkKey(id));
     return true;
   });
 }

@@ -2,11 +2,14 @@
 
 #include <utility>
 
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
+#include "control/backup_engine/store_marks_layout.h"
 #include "control/object_store/directory_store.h"
 #include "control/object_store/s3_store.h"
 #include "control/object_store/s3_versions.h"
 #include "control/repository/config.h"
+#include "control/store_marks/marked_store.h"
 #include "metadata/client/each_record.h"
 
 namespace openefs::control {
@@ -39,6 +42,24 @@ absl::StatusOr<pb::BackupStore> ParseStoreRecord(const metadata::Record& record)
   pb::BackupStore store;
   if (store.ParseFromString(record.value)) return store;
   return absl::DataLossError("the record " + record.key + " is malformed");
+}
+
+absl::StatusOr<Repository> OpenRepository(const pb::BackupStore& record, const SealingKey* root_key,
+                                          std::shared_ptr<StopSignal> signal,
+                                          const metadata::RecordStore* records) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto secrets, metadata::OpenStoreSecrets(root_key, record));
+  StoreAccess access{record.location()};
+  if (!secrets.access_key().empty())
+    access.credentials = {secrets.access_key(), secrets.secret_key()};
+  OPENEFS_ASSIGN_OR_RETURN(auto store, ConnectToStore(access, std::move(signal)));
+  OPENEFS_RETURN_IF_ERROR(CheckHoldsStore(*store, record));
+  if (record.read_only()) {
+    store = std::make_unique<ReadOnlyStore>(std::move(store));
+  } else if (records != nullptr) {
+    MarksLayout layout = MarksLayoutOfStore(*store, record);
+    store = MakeMarkedStore(std::move(store), *records, std::move(layout));
+  }
+  return Repository(std::move(store), SealingKey(secrets.repository_key()));
 }
 
 }  // namespace
@@ -86,28 +107,13 @@ absl::StatusOr<Repository> OpenBackupStore(metadata::RecordStore& records, const
                                            std::shared_ptr<StopSignal> signal) {
   const absl::StatusOr<pb::BackupStore> record = FindBackupStore(records, id);
   if (!record.ok()) return record.status();
-  return OpenBackupStore(*record, root_key, std::move(signal));
+  return OpenRepository(*record, root_key, std::move(signal), &records);
 }
 
 absl::StatusOr<Repository> OpenBackupStore(const pb::BackupStore& record,
                                            const SealingKey* root_key,
                                            std::shared_ptr<StopSignal> signal) {
-  const std::string& id = record.id();
-  const absl::StatusOr<pb::StoreSecrets> secrets = metadata::OpenStoreSecrets(root_key, record);
-  if (!secrets.ok()) return secrets.status();
-  StoreAccess access{record.location()};
-  if (!secrets->access_key().empty())
-    access.credentials = {secrets->access_key(), secrets->secret_key()};
-  auto store = ConnectToStore(access, std::move(signal));
-  if (!store.ok()) return store.status();
-  const absl::StatusOr<pb::RepositoryConfig> config = ReadRepositoryConfig(**store);
-  if (!config.ok() && !absl::IsNotFound(config.status())) return config.status();
-  if (!config.ok() || config->id() != id) {
-    return absl::UnavailableError(access.location.url() + " does not hold backup store " + id +
-                                  ": it is not mounted, or was moved or deleted");
-  }
-  if (record.read_only()) *store = std::make_unique<ReadOnlyStore>(std::move(*store));
-  return Repository(*std::move(store), SealingKey(secrets->repository_key()));
+  return OpenRepository(record, root_key, std::move(signal), /*records=*/nullptr);
 }
 
 }  // namespace openefs::control

@@ -38,10 +38,12 @@ absl::StatusOr<pb::BackupStore> FindBackupStore(metadata::RecordStore& records,
                                                 const std::string& id);
 
 // Checks that the location still holds this store. Writes to a read-only store fail with
-// PERMISSION_DENIED. `root_key` may be null.
+// PERMISSION_DENIED. `root_key` may be null. The cluster's own store goes by its marks, so the
+// records' client outlives it.
 absl::StatusOr<Repository> OpenBackupStore(metadata::RecordStore& records, const std::string& id,
                                            const SealingKey* root_key,
                                            std::shared_ptr<StopSignal> signal);
+// Without marks: an older copy passes.
 absl::StatusOr<Repository> OpenBackupStore(const pb::BackupStore& record,
                                            const SealingKey* root_key,
                                            std::shared_ptr<StopSignal> signal);

@@ -90,7 +90,8 @@ absl::Status AnnounceWriter(metadata::RecordStore& records, const Repository& re
 
 absl::Status CheckSoleWriter(metadata::RecordStore& records, const Repository& repository,
                              const std::string& file_system) {
-  OPENEFS_ASSIGN_OR_RETURN(const TokenSet listed, StoredTokens(repository, file_system).List());
+  OPENEFS_ASSIGN_OR_RETURN(const TokenSet listed,
+                           StoredTokens(repository, file_system).ListProven());
   OPENEFS_ASSIGN_OR_RETURN(const TokenSet foreign,
                            ForeignTokens(records, repository, file_system, listed));
   if (foreign.empty()) return absl::OkStatus();

@@ -16,6 +16,7 @@
 #include "control/bucket/object_format.h"
 #include "control/object_store/s3_lifecycle.h"
 #include "control/records/typed_records.h"
+#include "control/scheduler/fence.h"
 #include "metadata/secrets/bucket_record.h"
 
 namespace openefs::control {
@@ -90,12 +91,27 @@ absl::Status TryRequests(const Bucket& writer, const Bucket& reader, uint64_t no
   return absl::OkStatus();
 }
 
+// Uploads that the present server has proven so far are committed before this returns, or never.
+absl::Status FenceUploads(JobContext& context) {
+  const pb::Bucket present = context.cluster->map().bucket();
+  OPENEFS_RETURN_IF_ERROR(
+      ChangeBucket(context.metadata, context.signal, present,
+                   present.draining() ? pb::SetBucket::DRAIN : pb::SetBucket::USE));
+  OPENEFS_RETURN_IF_ERROR(TakeNewestState(context).status());
+  return FenceBucketWriters(context, NamespaceGroups(*context.cluster));
+}
+
 // A bucket with files' data can be given another address only if that has the data too.
 absl::Status CheckHasAllObjects(JobContext& context, const Bucket& bucket, const std::string& url) {
   ObjectComparison comparison;
   while (true) {
     OPENEFS_ASSIGN_OR_RETURN(const auto stretch, comparison.Next(context, bucket));
     if (!stretch.has_value()) return absl::OkStatus();
+    if (!stretch->archived.empty()) {
+      return absl::FailedPreconditionError(
+          absl::StrCat(url, " has archived objects that files use, such as ",
+                       ObjectName(stretch->archived.front()), ": restore them first"));
+    }
     if (stretch->damaged.empty()) continue;
     return absl::FailedPreconditionError(absl::StrCat(
         url, " lacks objects that files use, such as ", ObjectName(stretch->damaged.front()),
@@ -130,9 +146,35 @@ absl::StatusOr<std::string> ChooseBucketId(JobContext& context, const pb::Bucket
                              : absl::BytesToHexString(SystemRandom::Get()->Bytes(kBucketIdBytes));
 }
 
+// Makes the server that answers now the right one. Returns its mark, with the count of proofs that
+// must still hold when that is recorded. Unset: it is the right one already.
+absl::StatusOr<std::optional<pb::StoreMark>> AdoptServer(
+    JobContext& context, const Bucket& bucket, const std::optional<pb::BucketRecord>& present,
+    const BucketSettings& settings) {
+  if (present.has_value() && bucket.IsAt(*present)) {
+    const absl::Status current = bucket.marks().CheckAllPlaces();
+    if (current.ok()) return std::nullopt;
+    if (!LacksMark(current)) return current;
+  }
+  OPENEFS_ASSIGN_OR_RETURN(pb::StoreMark mark, bucket.marks().ReadRecord());
+  if (present.has_value()) OPENEFS_RETURN_IF_ERROR(FenceUploads(context));
+  if (!settings.accepts_lost_objects)
+    OPENEFS_RETURN_IF_ERROR(CheckHasAllObjects(context, bucket, settings.bucket.location().url()));
+  OPENEFS_ASSIGN_OR_RETURN(*mark.mutable_name(), bucket.marks().Begin());
+  return mark;
+}
+
+// ABORTED: the old server has got objects that were not compared.
 absl::Status RegisterBucket(metadata::RecordStore& records, const pb::BucketRecord& record,
-                            uint64_t now_ms) {
-  return Decide(records, [&](Draft& draft) {
+                            const std::optional<pb::StoreMark>& mark, uint64_t now_ms) {
+  bool has_uploads = false;
+  OPENEFS_RETURN_IF_ERROR(Decide(records, [&](Draft& draft) {
+    // At the same address, the control nodes may have taken up the new marks already.
+    const auto old = draft.Find<pb::StoreMark>(bucket_keys::kMark).value_or(pb::StoreMark());
+    const bool is_newer = mark.has_value() && IsNewerMark(mark->name(), old.name());
+    has_uploads = is_newer && old.proofs() != mark->proofs();
+    if (has_uploads) return false;
+    if (is_newer) draft.Put(bucket_keys::kMark, *mark);
     draft.Put(bucket_keys::kRecord, record);
     pb::BucketSweep sweep =
         draft.Find<pb::BucketSweep>(bucket_keys::kSweep).value_or(pb::BucketSweep());
@@ -148,7 +190,29 @@ absl::Status RegisterBucket(metadata::RecordStore& records, const pb::BucketReco
     }
     draft.Put(bucket_keys::kSweep, sweep);
     return true;
-  });
+  }));
+  if (!has_uploads) return absl::OkStatus();
+  return absl::AbortedError(
+      "files have moved to the present server meanwhile: copy its new objects, and try again");
+}
+
+// Returns what could not be checked, or only costs money.
+absl::StatusOr<std::vector<std::string>> CheckBucketRules(ObjectStore& store) {
+  std::vector<std::string> notices;
+  const absl::StatusOr<std::string> expiry = store.DescribeExpiry(kColdObjects);
+  if (!expiry.ok()) {
+    notices.push_back(absl::StrCat("The bucket's lifecycle rules cannot be read (",
+                                   expiry.status().message(),
+                                   "). A rule that expires or archives objects destroys files."));
+  } else if (!expiry->empty()) {
+    return absl::FailedPreconditionError(*expiry + ", which would destroy files: remove it");
+  }
+  if (store.KeepsDeletedObjects(kDataObjects).value_or(false)) {
+    notices.emplace_back(
+        "The bucket keeps every version, so deleted objects will take space for good. Let "
+        "noncurrent versions and delete markers expire.");
+  }
+  return notices;
 }
 
 }  // namespace
@@ -157,7 +221,7 @@ absl::StatusOr<std::vector<std::string>> SetBucket(JobContext& context, const Se
                                                    const BucketSettings& settings,
                                                    const BucketOptions& options) {
   OPENEFS_RETURN_IF_ERROR(CheckSettings(settings));
-  const pb::ClusterState& state = *context.cluster;
+  const pb::ClusterState state = *context.cluster;  // a fence replaces the context's
   const pb::StoreLocation& location = settings.bucket.location();
   metadata::RecordStore records(&context.metadata, context.signal);
   std::optional<pb::BucketRecord> present;
@@ -167,9 +231,11 @@ absl::StatusOr<std::vector<std::string>> SetBucket(JobContext& context, const Se
   pb::BucketAccess access;
   *access.mutable_bucket() = settings.bucket;
   access.set_object_key(ObjectKeyOf(state));
+  BucketOptions on_trial = options;
+  on_trial.is_on_trial = true;
   const auto connect = [&](const pb::S3Key& key) {
     *access.mutable_key() = key;
-    return Bucket::Connect(access, options);
+    return Bucket::Connect(access, &context.metadata, on_trial);
   };
   OPENEFS_ASSIGN_OR_RETURN(Bucket writer, connect(settings.writer));
   OPENEFS_ASSIGN_OR_RETURN(
@@ -180,34 +246,26 @@ absl::StatusOr<std::vector<std::string>> SetBucket(JobContext& context, const Se
   OPENEFS_ASSIGN_OR_RETURN(writer, connect(settings.writer));
   OPENEFS_ASSIGN_OR_RETURN(const Bucket reader, connect(settings.reader));
 
-  std::vector<std::string> unchecked;
-  const absl::StatusOr<std::string> expiry = writer.store().DescribeExpiry(kDataObjects);
-  if (!expiry.ok()) {
-    unchecked.push_back(absl::StrCat("The bucket's lifecycle rules cannot be read (",
-                                     expiry.status().message(),
-                                     "). A rule that expires or archives objects destroys files."));
-  } else if (!expiry->empty()) {
-    return absl::FailedPreconditionError(*expiry + ", which would destroy files: remove it");
-  }
+  OPENEFS_ASSIGN_OR_RETURN(std::vector<std::string> notices, CheckBucketRules(writer.store()));
   OPENEFS_RETURN_IF_ERROR(TryRequests(writer, reader, state.time_ms()));
   if (config.id().empty()) {
     config.set_id(writer.id());
     OPENEFS_RETURN_IF_ERROR(Explain(
         "cannot write objects", writer.store().Create(kBucketConfig, config.SerializeAsString())));
   }
-  const bool is_new = !present.has_value() || present->location().endpoint() != location.endpoint();
-  if (is_new && !settings.accepts_lost_objects)
-    OPENEFS_RETURN_IF_ERROR(CheckHasAllObjects(context, writer, location.url()));
+  OPENEFS_ASSIGN_OR_RETURN(const auto mark, AdoptServer(context, writer, present, settings));
 
   pb::BucketSecrets secrets;
   secrets.set_object_key(access.object_key());
   *secrets.mutable_writer() = settings.writer;
   *secrets.mutable_reader() = settings.reader;
   metadata::SealBucketSecrets(root_key, secrets, access.mutable_bucket());
-  OPENEFS_RETURN_IF_ERROR(RegisterBucket(records, access.bucket(), state.time_ms()));
-  OPENEFS_RETURN_IF_ERROR(
-      ChangeBucket(context.metadata, context.signal, state.map().bucket(), pb::SetBucket::USE));
-  return unchecked;
+  const absl::Status registered = RegisterBucket(records, access.bucket(), mark, state.time_ms());
+  if (absl::IsAborted(registered) && mark.has_value()) writer.marks().Abandon(mark->name());
+  OPENEFS_RETURN_IF_ERROR(registered);
+  OPENEFS_RETURN_IF_ERROR(ChangeBucket(context.metadata, context.signal,
+                                       context.cluster->map().bucket(), pb::SetBucket::USE));
+  return notices;
 }
 
 absl::StatusOr<ObjectCheck> CheckObjects(JobContext& context, const Bucket& bucket,
@@ -217,27 +275,33 @@ absl::StatusOr<ObjectCheck> CheckObjects(JobContext& context, const Bucket& buck
   OPENEFS_ASSIGN_OR_RETURN(const auto use, ReadTyped<pb::BucketUse>(records, bucket_keys::kUse));
   std::set<BlobId> reported;
   for (const pb::BlobId& id : use.damaged()) reported.insert(FromProto(id));
+  for (const pb::BlobId& id : use.archived()) reported.insert(FromProto(id));
   ObjectCheck check;
   ObjectComparison comparison;
   while (true) {
     OPENEFS_ASSIGN_OR_RETURN(auto stretch, comparison.Next(context, bucket));
     if (!stretch.has_value()) break;
     for (const auto& [id, length] : stretch->live) CountObject(ObjectBytes(length), &check.live);
-    for (const auto& [id, bytes] : stretch->unused) CountObject(bytes, &check.unused);
+    for (const auto& object : stretch->unused) CountObject(object.bytes, &check.unused);
     std::erase_if(stretch->live, [&](const ObjectStretch::Live& object) {
       return (!downloads && !reported.contains(object.id)) ||
-             std::ranges::binary_search(stretch->damaged, object.id);
+             std::ranges::binary_search(stretch->damaged, object.id) ||
+             std::ranges::binary_search(stretch->archived, object.id);
     });
-    OPENEFS_ASSIGN_OR_RETURN(const std::vector<BlobId> changed,
-                             FindDamagedObjects(bucket, stretch->live, /*whole=*/true));
-    if (check.damaged.size() >= kMostNamedObjects) continue;
+    OPENEFS_RETURN_IF_ERROR(
+        FindUnreadableObjects(bucket, stretch->live, /*whole=*/true, &*stretch));
+    if (check.damaged.size() + check.archived.size() >= kMostNamedObjects) continue;
     check.damaged.insert(stretch->damaged.begin(), stretch->damaged.end());
-    check.damaged.insert(changed.begin(), changed.end());
+    check.archived.insert(stretch->archived.begin(), stretch->archived.end());
   }
-  std::erase_if(reported, [&](BlobId id) { return check.damaged.contains(id); });
+  std::erase_if(reported, [&](BlobId id) {
+    return check.damaged.contains(id) || check.archived.contains(id);
+  });
   OPENEFS_RETURN_IF_ERROR(ForgetDamage(records, {reported.begin(), reported.end()}));
-  UseReport report{.damaged = {check.damaged.begin(), check.damaged.end()}};
+  UseReport report{.damaged = {check.damaged.begin(), check.damaged.end()},
+                   .archived = {check.archived.begin(), check.archived.end()}};
   report.damaged.resize(std::min<size_t>(report.damaged.size(), kMostDamagedObjects));
+  report.archived.resize(std::min<size_t>(report.archived.size(), kMostDamagedObjects));
   OPENEFS_RETURN_IF_ERROR(ReportBucketUse(records, bucket.meter(), report));
   return check;
 }

@@ -27,11 +27,12 @@ absl::StatusOr<std::vector<std::string>> SetBucket(JobContext& context, const Se
 struct ObjectCheck {
   pb::ObjectCount live;
   pb::ObjectCount unused;
-  std::set<BlobId> damaged;  // the first million
+  std::set<BlobId> damaged;   // the first million
+  std::set<BlobId> archived;  // likewise
 };
 
-// Finds missing and cut objects by a listing, and reads those again that readers found changed.
-// `downloads`: reads all. Status then has the result.
+// Finds missing, cut and archived objects by a listing, and reads those again that readers found
+// changed. `downloads`: reads all. Status then has the result.
 absl::StatusOr<ObjectCheck> CheckObjects(JobContext& context, const Bucket& bucket, bool downloads);
 
 }  // namespace openefs::control

@@ -13,6 +13,7 @@
 #include "common/return_if_error.h"
 #include "common/worker_pool.h"
 #include "control/bucket/object_format.h"
+#include "control/bucket/upload_prover.h"
 #include "datastore/client/blob_cipher.h"
 
 namespace openefs::control {
@@ -136,6 +137,7 @@ class BucketBlobClient final : public datastore::BlobClient {
       std::make_shared<const pb::ClusterMap>();
 
   BucketLink link_;
+  UploadProver prover_;
   LazyPool readers_{kReadThreads, kMaxQueuedReads};
   LazyPool writers_{kWriteThreads, kMaxQueuedWrites};
   const std::unique_ptr<BlobClient> disks_;  // last: its callbacks may call this client
@@ -183,7 +185,8 @@ absl::StatusOr<WrittenBlob> BucketBlobClient::Upload(BufferList bytes, const Blo
   const BlobId id = BlobId::Make(group, TimeMs(), number,
                                  static_cast<uint8_t>(key == nullptr ? 0 : key->size() - 1));
   if (key != nullptr) blob = datastore::ApplyKey(key->back(), id, 0, {blob}).front();
-  const absl::Status put = bucket->Put(id, blob.view());
+  absl::Status put = bucket->Put(id, blob.view());
+  if (put.ok()) put = prover_.Prove(*bucket, id, length);
   link_.NoteWrite(put);
   if (!put.ok()) return ForCallers(put, absl::StatusCode::kResourceExhausted);
   return WrittenBlob{.id = id, .length = length, .membership = map->bucket().membership()};

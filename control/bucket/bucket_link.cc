@@ -61,6 +61,11 @@ absl::Status BucketLink::CheckIsCurrent(const Bucket& bucket) const {
 
 void BucketLink::NoteRead(BlobId id, const absl::Status& status) {
   MutexLock lock(mu_);
+  if (IsArchived(status)) {  // its reader repeats the request until the object is restored
+    if (seen_archived_.size() < kMostDamagedObjects && seen_archived_.insert(id).second)
+      archived_.push_back(id);
+    return;
+  }
   const bool is_damaged = absl::IsDataLoss(status);
   read_ = {is_damaged ? absl::OkStatus() : status, clock_.MonotonicMs()};
   is_suspect_ |= !read_.status.ok();
@@ -97,7 +102,8 @@ int64_t BucketLink::Tend() {
   if (membership == 0) return PeriodicWorker::kUntilWoken;
   needs_probe |= !options_.is_front_end && clock_.MonotonicMs() >= next_probe_ms_;
   if (bucket == nullptr || needs_probe) {
-    const absl::Status health = bucket == nullptr ? Connect(membership) : bucket->CheckIdentity();
+    const absl::Status health =
+        bucket == nullptr || HasMoved(*bucket) ? Connect(membership) : Probe(*bucket);
     next_probe_ms_ = clock_.MonotonicMs() + ScaledWaitMs(kIdleProbeMs);
     if (worker_.signal()->Stopped()) return PeriodicWorker::kFinished;
     NoteHealth(health);
@@ -111,10 +117,11 @@ absl::Status BucketLink::Connect(uint64_t membership) {
   OPENEFS_ASSIGN_OR_RETURN(
       Bucket connected,
       Bucket::Connect(
-          access, {worker_.signal(), options_.is_front_end ? kFrontEndPatience : kControlPatience,
-                   options_.connect, meter_}));
+          access, options_.metadata,
+          {worker_.signal(), options_.is_front_end ? kFrontEndPatience : kControlPatience,
+           options_.connect, meter_}));
   const auto bucket = std::make_shared<const Bucket>(std::move(connected));
-  absl::Status health = bucket->CheckIdentity();
+  absl::Status health = Probe(*bucket);
   MutexLock lock(mu_);
   bucket_ = bucket;
   bucket_membership_ = membership;
@@ -122,6 +129,16 @@ absl::Status BucketLink::Connect(uint64_t membership) {
   read_ = write_ = {};
   next_write_ms_ = 0;
   return health;
+}
+
+// A command that changes the address may end before it has changed the map.
+bool BucketLink::HasMoved(const Bucket& bucket) const {
+  return !was_healthy_ && !CheckIsCurrent(bucket).ok();
+}
+
+// A front-end may read from an older copy whatever that has.
+absl::Status BucketLink::Probe(const Bucket& bucket) const {
+  return options_.is_front_end ? bucket.CheckConfig() : bucket.CheckIdentity();
 }
 
 void BucketLink::NoteHealth(const absl::Status& health) {
@@ -157,9 +174,12 @@ void BucketLink::Report() {
   {
     MutexLock lock(mu_);
     report.damaged = damaged_;
+    report.archived = archived_;
+    if (clock_.MonotonicMs() >= next_report_ms_) seen_archived_.clear();
   }
   const bool has_problem = report.problem.has_value();
-  const bool is_urgent = has_reported_problem_ != has_problem || !report.damaged.empty();
+  const bool is_urgent =
+      has_reported_problem_ != has_problem || !report.damaged.empty() || !report.archived.empty();
   const bool has_news = has_problem || !meter_->IsEmpty();
   if (!is_urgent && (!has_news || clock_.MonotonicMs() < next_report_ms_)) return;
   metadata::RecordStore records(options_.metadata, worker_.signal());
@@ -168,6 +188,7 @@ void BucketLink::Report() {
   has_reported_problem_ = has_problem;
   MutexLock lock(mu_);
   damaged_.erase(damaged_.begin(), damaged_.begin() + std::ssize(report.damaged));
+  archived_.erase(archived_.begin(), archived_.begin() + std::ssize(report.archived));
 }
 
 }  // namespace openefs::control

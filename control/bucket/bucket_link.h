@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -61,6 +62,8 @@ class BucketLink {
 
   int64_t Tend();
   absl::Status Connect(uint64_t membership);
+  bool HasMoved(const Bucket& bucket) const;
+  absl::Status Probe(const Bucket& bucket) const;
   void NoteHealth(const absl::Status& health);
   std::optional<pb::BucketUse::Problem> FindProblem() const;
   void Report();
@@ -87,7 +90,9 @@ class BucketLink {
   Outcome write_ ABSL_GUARDED_BY(mu_);
   Backoff write_backoff_ ABSL_GUARDED_BY(mu_) = kWriteBackoff;
   int64_t next_write_ms_ ABSL_GUARDED_BY(mu_) = 0;
-  std::vector<BlobId> damaged_ ABSL_GUARDED_BY(mu_);  // not reported yet
+  std::vector<BlobId> damaged_ ABSL_GUARDED_BY(mu_);     // not reported yet
+  std::vector<BlobId> archived_ ABSL_GUARDED_BY(mu_);    // likewise
+  std::set<BlobId> seen_archived_ ABSL_GUARDED_BY(mu_);  // since the last routine report
 
   PeriodicWorker worker_;  // last: it uses the rest
 };

@@ -21,16 +21,22 @@ void DropOldProblems(uint64_t now_ms, pb::BucketUse& use) {
   }
 }
 
+void AddObjects(const std::vector<BlobId>& ids,
+                google::protobuf::RepeatedPtrField<pb::BlobId>& all) {
+  for (const BlobId id : ids) {
+    const auto is_it = [id](const pb::BlobId& each) { return FromProto(each) == id; };
+    if (all.size() < kMostDamagedObjects && std::ranges::none_of(all, is_it))
+      *all.Add() = ToProto(id);
+  }
+}
+
 void AddReport(const UseReport& report, pb::BucketUse& use) {
   DropOldProblems(report.now_ms, use);
   use.mutable_problems()->erase(report.process);
   if (report.problem.has_value() && use.problems().size() < kMostProblems)
     (*use.mutable_problems())[report.process] = *report.problem;
-  for (const BlobId id : report.damaged) {
-    const auto is_it = [id](const pb::BlobId& each) { return FromProto(each) == id; };
-    if (use.damaged_size() < kMostDamagedObjects && std::ranges::none_of(use.damaged(), is_it))
-      *use.add_damaged() = ToProto(id);
-  }
+  AddObjects(report.damaged, *use.mutable_damaged());
+  AddObjects(report.archived, *use.mutable_archived());
 }
 
 }  // namespace
@@ -51,9 +57,9 @@ absl::Status ReportBucketUse(metadata::RecordStore& records, RequestMeter& meter
 absl::Status ForgetDamage(metadata::RecordStore& records, const std::vector<BlobId>& ids) {
   if (ids.empty()) return absl::OkStatus();
   return ChangeBucketRecord<pb::BucketUse>(records, bucket_keys::kUse, [&](pb::BucketUse& use) {
-    auto& damaged = *use.mutable_damaged();
     const auto is_named = [&](const auto& id) { return std::ranges::count(ids, FromProto(id)); };
-    damaged.erase(std::remove_if(damaged.begin(), damaged.end(), is_named), damaged.end());
+    for (auto* all : {use.mutable_damaged(), use.mutable_archived()})
+      all->erase(std::remove_if(all->begin(), all->end(), is_named), all->end());
     return true;
   });
 }

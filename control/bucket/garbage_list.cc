@@ -30,7 +30,8 @@ absl::StatusOr<std::optional<uint64_t>> GarbageReader::SinceRound(const Bucket& 
   while (next_part_ < parts_ && (part_.entries().empty() || is_before(*part_.entries().rbegin()))) {
     const std::string name = PartName(name_, next_part_);
     const absl::StatusOr<std::string> sealed = bucket.store().Get(name, 0, kMaxPartBytes);
-    if (!sealed.ok() && !absl::IsNotFound(sealed.status())) return sealed.status();
+    if (!sealed.ok() && !absl::IsNotFound(sealed.status()) && !IsArchived(sealed.status()))
+      return sealed.status();
     if (!part_.ParseFromString(bucket.key().Open(sealed.value_or(""), name).value_or("")))
       part_.Clear();
     ++next_part_;

@@ -73,6 +73,13 @@ class MeteredStore final : public ObjectStore {
     return page;
   }
 
+  absl::StatusOr<Page> ListTogether(const std::string& prefix, const std::string& after,
+                                    const std::string& marks) override {
+    absl::StatusOr<Page> page = store_->ListTogether(prefix, after, marks);
+    CountLists(page.ok() ? page->size() : 0);
+    return page;
+  }
+
   absl::Status Delete(const std::string& name) override {
     pb::BucketRequests deletion;
     deletion.set_deletes(1);
@@ -82,6 +89,10 @@ class MeteredStore final : public ObjectStore {
 
   absl::StatusOr<std::string> DescribeExpiry(const std::string& prefix) override {
     return store_->DescribeExpiry(prefix);
+  }
+
+  absl::StatusOr<bool> KeepsDeletedObjects(const std::string& prefix) override {
+    return store_->KeepsDeletedObjects(prefix);
   }
 
  private:

@@ -23,20 +23,21 @@ void CountObject(uint64_t bytes, pb::ObjectCount* count) {
   count->set_bytes(count->bytes() + bytes);
 }
 
-absl::StatusOr<std::vector<BlobId>> FindDamagedObjects(
-    const Bucket& bucket, const std::vector<ObjectStretch::Live>& objects, bool whole) {
+absl::Status FindUnreadableObjects(const Bucket& bucket,
+                                   const std::vector<ObjectStretch::Live>& objects, bool whole,
+                                   ObjectStretch* stretch) {
   std::vector<absl::Status> reads(objects.size());
   OPENEFS_RETURN_IF_ERROR(RunInParallel(objects.size(), kParallelChecks, [&](size_t i) {
     const auto& [id, length] = objects[i];
     const uint32_t offset = whole ? 0 : length - 1;
     reads[i] = bucket.Read(id, length, offset, length - offset).status();
-    return absl::IsDataLoss(reads[i]) ? absl::OkStatus() : reads[i];
+    return absl::IsDataLoss(reads[i]) || IsArchived(reads[i]) ? absl::OkStatus() : reads[i];
   }));
-  std::vector<BlobId> damaged;
   for (size_t i = 0; i < objects.size(); ++i) {
-    if (!reads[i].ok()) damaged.push_back(objects[i].id);
+    if (reads[i].ok()) continue;
+    (IsArchived(reads[i]) ? stretch->archived : stretch->damaged).push_back(objects[i].id);
   }
-  return damaged;
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::optional<ObjectStretch>> ObjectComparison::Next(JobContext& context,
@@ -49,9 +50,9 @@ absl::StatusOr<std::optional<ObjectStretch>> ObjectComparison::Next(JobContext& 
   const BlobId end =
       objects.size() < kObjectsInStretch ? placed.end : std::min(placed.end, objects.back().id);
 
-  std::map<BlobId, uint64_t> unmatched;
-  for (const auto& [id, bytes] : objects) {
-    if (id <= end) unmatched[id] = bytes;
+  std::map<BlobId, Bucket::Object> unmatched;
+  for (const Bucket::Object& object : objects) {
+    if (object.id <= end) unmatched[object.id] = object;
   }
   ObjectStretch stretch;
   std::vector<ObjectStretch::Live> suspects;
@@ -59,11 +60,12 @@ absl::StatusOr<std::optional<ObjectStretch>> ObjectComparison::Next(JobContext& 
     if (blob.length == 0 || blob.id > end) continue;
     stretch.live.push_back({blob.id, blob.length});
     const auto listed = unmatched.extract(blob.id);
-    if (!listed || listed.mapped() != ObjectBytes(blob.length))
+    if (!listed || listed.mapped().bytes != ObjectBytes(blob.length) ||
+        listed.mapped().may_be_archived)
       suspects.push_back(stretch.live.back());
   }
-  for (const auto& [id, bytes] : unmatched) stretch.unused.push_back({id, bytes});
-  OPENEFS_ASSIGN_OR_RETURN(stretch.damaged, FindDamagedObjects(bucket, suspects, /*whole=*/false));
+  for (const auto& [id, object] : unmatched) stretch.unused.push_back(object);
+  OPENEFS_RETURN_IF_ERROR(FindUnreadableObjects(bucket, suspects, /*whole=*/false, &stretch));
   after_ = end;
   if (end == LastBlobOf(group)) ++group_;
   return std::optional(std::move(stretch));

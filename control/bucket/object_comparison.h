@@ -2,7 +2,8 @@
 // objects. Both list in the order of ids, so memory does not grow with the bucket.
 //
 // The metadata is listed first, and an object is uploaded before its commit. A listing is not
-// believed: an object that it lacks counts as damaged only if a read fails too.
+// believed: an object that it lacks counts as damaged only if a read fails too. An object in a
+// storage class that is not known to be online is read too.
 #pragma once
 
 #include <cstdint>
@@ -21,6 +22,7 @@ struct ObjectStretch {
   };
   std::vector<Live> live;              // that files or snapshots use
   std::vector<BlobId> damaged;         // of those: missing or cut
+  std::vector<BlobId> archived;        // of those: unreadable until they are restored
   std::vector<Bucket::Object> unused;  // the other objects, also uploads that await their commit
 };
 
@@ -40,9 +42,10 @@ absl::StatusOr<pb::ObjectCount> CountLiveObjects(JobContext& context);
 
 void CountObject(uint64_t bytes, pb::ObjectCount* count);
 
-// Those of `objects` that are missing or changed. `whole`: by all their bytes, and not only their
-// last.
-absl::StatusOr<std::vector<BlobId>> FindDamagedObjects(
-    const Bucket& bucket, const std::vector<ObjectStretch::Live>& objects, bool whole);
+// Adds those of `objects` that cannot be read to the stretch's `damaged` and `archived`. `whole`:
+// by all their bytes, and not only their last.
+absl::Status FindUnreadableObjects(const Bucket& bucket,
+                                   const std::vector<ObjectStretch::Live>& objects, bool whole,
+                                   ObjectStretch* stretch);
 
 }  // namespace openefs::control

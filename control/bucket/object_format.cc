@@ -27,6 +27,11 @@ std::string ObjectName(BlobId id) {
   return absl::StrFormat("%s%016x%016x", kDataObjects, id.high, id.low);
 }
 
+std::string ClassPrefix(BlobId id) {
+  constexpr size_t kGroupDigits = 4;
+  return ObjectName(id).substr(0, std::string_view(kDataObjects).size() + kGroupDigits);
+}
+
 std::optional<BlobId> BlobOfObject(std::string_view name) {
   constexpr size_t kDigits = 16;
   if (name.size() < 2 * kDigits) return std::nullopt;

@@ -17,6 +17,7 @@
 namespace openefs::control {
 
 // No name is one of a backup store, so the two cannot harm each other under one prefix.
+inline constexpr char kColdObjects[] = "cold-";
 inline constexpr char kBucketConfig[] = "cold-config";
 inline constexpr char kDataObjects[] = "cold-data/";
 inline constexpr char kWriterTokens[] = "cold-writers/";
@@ -27,6 +28,8 @@ inline constexpr uint32_t kFrameBytes = 64 << 10;
 
 // Names sort as ids do.
 std::string ObjectName(BlobId id);
+// What the names of all objects of this blob's storage class begin with.
+std::string ClassPrefix(BlobId id);
 // Unset: ObjectName does not make this name for any blob of the bucket.
 std::optional<BlobId> BlobOfObject(std::string_view name);
 

@@ -21,6 +21,7 @@
 #include "control/records/test_scale.h"
 #include "control/repair/check_blobs.h"
 #include "control/repair/comparison.h"
+#include "control/repository/archived_objects.h"
 #include "control/repository/task_group.h"
 #include "metadata/secrets/bucket_record.h"
 
@@ -30,6 +31,8 @@ namespace {
 constexpr int64_t kSweepIntervalMs = 10'000;
 constexpr int64_t kRoundMs = 3'600'000;
 constexpr uint64_t kRoundsBetweenListings = 24;
+// A copy of an idle bucket counts as older after so long.
+constexpr int64_t kRenewMarkMs = 600'000;
 constexpr int kParallelDeletions = 16;
 
 // One listing of the whole bucket. Another process would begin anew.
@@ -63,6 +66,7 @@ class SweepBucketJob final : public Job {
  private:
   absl::StatusOr<RoundEnd> Sweep(JobContext& context, metadata::RecordStore& records);
   absl::Status Connect(JobContext& context, metadata::RecordStore& records);
+  absl::Status Tend(metadata::RecordStore& records, const pb::BucketUse& use, int64_t now_ms);
   bool IsRoundDue(const pb::BucketSweep& sweep, uint64_t cluster_ms, int64_t now_ms);
   absl::Status WorkOffStretch(JobContext& context, metadata::RecordStore& records, uint64_t round);
   absl::Status EndPass(metadata::RecordStore& records, const BucketReport& report,
@@ -78,6 +82,7 @@ class SweepBucketJob final : public Job {
   std::optional<uint64_t> seen_round_;
   int64_t seen_round_ms_ = 0;  // monotonic: when this process first saw it
   bool saw_round_begin_ = false;
+  int64_t next_mark_ms_ = 0;  // monotonic
 };
 
 // Files with damaged objects may have been removed or replaced.
@@ -85,10 +90,10 @@ absl::Status ForgetUnusedDamage(JobContext& context, metadata::RecordStore& reco
                                 const pb::BucketUse& use) {
   std::vector<Stretch::Lacking> used;
   std::set<BlobId> unused;
-  for (const pb::BlobId& id : use.damaged()) {
-    used.push_back({.id = FromProto(id)});
-    unused.insert(FromProto(id));
-  }
+  for (const pb::BlobId& id : use.damaged()) unused.insert(FromProto(id));
+  for (const pb::BlobId& id : use.archived()) unused.insert(FromProto(id));
+  used.reserve(unused.size());
+  for (const BlobId id : unused) used.push_back({.id = id});
   OPENEFS_RETURN_IF_ERROR(DropUnused(context, &used));
   for (const Stretch::Lacking& blob : used) unused.erase(blob.id);
   return ForgetDamage(records, {unused.begin(), unused.end()});
@@ -112,6 +117,7 @@ absl::StatusOr<RoundEnd> SweepBucketJob::Sweep(JobContext& context,
   const pb::BucketSweep& sweep = report.sweep;
   if (sweep.bucket_id() != bucket_->id()) return absl::AbortedError("the bucket is being changed");
   OPENEFS_RETURN_IF_ERROR(ForgetUnusedDamage(context, records, report.use));
+  OPENEFS_RETURN_IF_ERROR(Tend(records, report.use, context.clock.MonotonicMs()));
   if (IsRoundDue(sweep, cluster_ms, context.clock.MonotonicMs())) {
     OPENEFS_RETURN_IF_ERROR(CountRound(context, *bucket_, sweep, cluster_ms));
     saw_round_begin_ = true;
@@ -144,10 +150,28 @@ absl::Status SweepBucketJob::Connect(JobContext& context, metadata::RecordStore&
       const pb::BucketAccess access,
       metadata::ReadBucketAccess(records, root_key_.get(), metadata::BucketRight::kWrite));
   OPENEFS_ASSIGN_OR_RETURN(
-      bucket_,
-      Bucket::Connect(access, {.signal = context.signal, .connect = connect_, .meter = meter_}));
+      bucket_, Bucket::Connect(access, &context.metadata,
+                               {.signal = context.signal, .connect = connect_, .meter = meter_}));
   membership_ = membership;
   return absl::OkStatus();
+}
+
+// Renews the mark, and forgets the archived objects that were restored.
+absl::Status SweepBucketJob::Tend(metadata::RecordStore& records, const pb::BucketUse& use,
+                                  int64_t now_ms) {
+  if (now_ms < next_mark_ms_) return absl::OkStatus();
+  OPENEFS_RETURN_IF_ERROR(bucket_->CheckIdentity());
+  const absl::Status renewed = bucket_->marks().Renew();
+  if (!absl::IsResourceExhausted(renewed)) OPENEFS_RETURN_IF_ERROR(renewed);
+  next_mark_ms_ = now_ms + ScaledWaitMs(kRenewMarkMs);
+  std::vector<std::string> names;
+  for (const pb::BlobId& id : use.archived()) names.push_back(ObjectName(FromProto(id)));
+  OPENEFS_ASSIGN_OR_RETURN(const auto archived, FindArchivedObjects(bucket_->store(), names));
+  std::vector<BlobId> restored;
+  for (const pb::BlobId& id : use.archived()) {
+    if (!archived.contains(ObjectName(FromProto(id)))) restored.push_back(FromProto(id));
+  }
+  return ForgetDamage(records, restored);
 }
 
 // A process that has just got the job goes by the cluster's time, so that restarts and changes of
@@ -165,8 +189,10 @@ absl::Status SweepBucketJob::WorkOffStretch(JobContext& context, metadata::Recor
                                             uint64_t round) {
   SweepPass& pass = *pass_;
   const ObjectStretch& stretch = *pass.stretch;
-  if (!stretch.damaged.empty())
-    OPENEFS_RETURN_IF_ERROR(ReportBucketUse(records, *meter_, {.damaged = stretch.damaged}));
+  if (!stretch.damaged.empty() || !stretch.archived.empty()) {
+    OPENEFS_RETURN_IF_ERROR(ReportBucketUse(
+        records, *meter_, {.damaged = stretch.damaged, .archived = stretch.archived}));
+  }
   std::vector<BlobId> unused;
   for (const Bucket::Object& object : stretch.unused) unused.push_back(object.id);
   if (pass.base.stop() != pb::BucketSweep::NONE) unused.clear();
@@ -192,8 +218,9 @@ absl::Status SweepBucketJob::WorkOffStretch(JobContext& context, metadata::Recor
   for (const auto& [id, since] : waiting) pass.garbage.Add(id, since);
   for (const auto& [id, length] : stretch.live)
     CountObject(ObjectBytes(length), pass.found.mutable_live());
-  for (const auto& [id, bytes] : stretch.unused) {
-    if (!std::ranges::binary_search(ripe, id)) CountObject(bytes, pass.found.mutable_garbage());
+  for (const auto& object : stretch.unused) {
+    if (!std::ranges::binary_search(ripe, object.id))
+      CountObject(object.bytes, pass.found.mutable_garbage());
   }
   pass.stretch.reset();
   return absl::OkStatus();
@@ -207,7 +234,7 @@ absl::Status SweepBucketJob::EndPass(metadata::RecordStore& records, const Bucke
   pass.found.set_time_ms(cluster_ms);
   pass.found.set_uploaded_bytes(report.use.requests().uploaded_bytes());
   pass.found.set_expiry_rule(
-      bucket_->store().DescribeExpiry(kDataObjects).value_or(report.sweep.listing().expiry_rule()));
+      bucket_->store().DescribeExpiry(kColdObjects).value_or(report.sweep.listing().expiry_rule()));
   bool is_saved = false;
   OPENEFS_RETURN_IF_ERROR(ChangeBucketRecord<pb::BucketSweep>(
       records, bucket_keys::kSweep, [&](pb::BucketSweep& sweep) {

@@ -80,6 +80,26 @@ int PublishIfAbsent(const char* upload, const char* path) {
   return 0;
 }
 
+// `root` and `folder` end with a slash. A folder that does not exist is empty.
+template <typename Iterator>
+absl::Status VisitFiles(const std::string& root, const std::string& folder,
+                        ObjectStore::SizeVisitor visit) {
+  std::error_code error;
+  Iterator entry(root + folder, error);
+  if (error == std::errc::no_such_file_or_directory) return absl::OkStatus();
+  for (; !error && entry != end(entry); entry.increment(error)) {
+    const std::string path = entry->path().string();
+    struct stat info {};
+    if (::stat(path.c_str(), &info) != 0) {
+      if (errno == ENOENT) continue;  // deleted meanwhile
+      return SystemCallError(path);
+    }
+    if (S_ISDIR(info.st_mode)) continue;
+    OPENEFS_RETURN_IF_ERROR(visit(path.substr(root.size()), {static_cast<uint64_t>(info.st_size)}));
+  }
+  return error ? SystemCallError(root + folder, error.value()) : absl::OkStatus();
+}
+
 class DirectoryStore final : public ObjectStore {
  public:
   DirectoryStore(std::string path, std::vector<std::string> markers)
@@ -108,21 +128,34 @@ class DirectoryStore final : public ObjectStore {
   }
 
   absl::Status ListWithSizes(const std::string& prefix, SizeVisitor visit) override {
-    std::error_code error;
-    std::filesystem::recursive_directory_iterator entry(root_ + prefix, error);
-    if (error == std::errc::no_such_file_or_directory) return CheckMounted(prefix);
-    for (; !error && entry != end(entry); entry.increment(error)) {
-      const std::string path = entry->path().string();
-      struct stat info {};
-      if (::stat(path.c_str(), &info) != 0) {
-        if (errno == ENOENT) continue;  // deleted meanwhile
-        return SystemCallError(path);
-      }
-      if (S_ISDIR(info.st_mode)) continue;
+    OPENEFS_RETURN_IF_ERROR(
+        VisitFiles<std::filesystem::recursive_directory_iterator>(root_, prefix, visit));
+    return CheckMounted(prefix);
+  }
+
+  // An open directory stays the same, whatever is mounted in its place.
+  absl::StatusOr<Page> ListTogether(const std::string& prefix, const std::string& after,
+                                    const std::string& marks) override {
+    const FileDescriptor root(::open(root_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!root.valid()) return SystemCallError(root_);
+    const std::string opened = absl::StrCat("/proc/self/fd/", root.get(), "/");
+    Page page;
+    const auto add = [&](const std::string& name, ListedObject object) {
+      if (name.starts_with(marks) || (name.starts_with(prefix) && name > after))
+        page[name] = object;
+      return absl::OkStatus();
+    };
+    if (prefix != marks) {
+      const std::string folder = prefix.substr(0, prefix.rfind('/') + 1);
       OPENEFS_RETURN_IF_ERROR(
-          visit(path.substr(root_.size()), {static_cast<uint64_t>(info.st_size)}));
+          VisitFiles<std::filesystem::recursive_directory_iterator>(opened, folder, add));
+      // A writer may have crashed between its rename and its sync.
+      if (!page.empty()) OPENEFS_RETURN_IF_ERROR(SyncParentOf(opened + folder));
     }
-    return error ? SystemCallError(root_ + prefix, error.value()) : CheckMounted(prefix);
+    OPENEFS_RETURN_IF_ERROR(VisitFiles<std::filesystem::directory_iterator>(
+        opened, marks.substr(0, marks.rfind('/') + 1), add));
+    OPENEFS_RETURN_IF_ERROR(CheckMounted(marks));
+    return page;
   }
 
   absl::Status Delete(const std::string& name) override {

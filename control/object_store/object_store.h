@@ -10,6 +10,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "control/object_store/archived.h"
 
 namespace openefs::control {
 
@@ -20,12 +21,6 @@ struct ListedObject {
   // Its storage class may need a restore before a read. Only a read can tell.
   bool may_be_archived = false;
 };
-
-// Get fails with DATA_LOSS and this text for an object in an offline storage class.
-inline constexpr char kArchivedText[] = "the object is archived, and must be restored first";
-inline bool IsArchived(const absl::Status& status) {
-  return absl::IsDataLoss(status) && status.message().find(kArchivedText) != std::string::npos;
-}
 
 // Names consist of letters, digits and hyphens, separated by slashes. Calls block; any thread.
 // Calls from several threads run in parallel, over connections that are kept for later calls.
@@ -50,7 +45,7 @@ class ObjectStore {
   virtual absl::Status Create(const std::string& name, const std::string& bytes) = 0;
 
   // Returns fewer than `length` bytes only if the object ends earlier. `length` is 1 to
-  // kMaxObjectBytes. NOT_FOUND: the store works and has no such object.
+  // kMaxObjectBytes. NOT_FOUND: the store works and has no such object. See also IsArchived.
   virtual absl::StatusOr<std::string> Get(const std::string& name, uint64_t offset,
                                           size_t length) = 0;
 

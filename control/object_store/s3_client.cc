@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -54,6 +55,12 @@ absl::Status S3Error(const HttpResponse& response) {
   const XmlFields error(response.body);
   const std::string code = error.First("/Error/Code");
   std::string message = absl::StrCat("HTTP status ", response.status);
+  if (response.status / 100 == 2 && code.empty())
+    return absl::UnavailableError(message + ", but the answer is not that of an S3 server");
+  if (code == "InvalidObjectState") {
+    return AsArchived(absl::DataLossError(
+        absl::StrCat(message, ": ", code, ": the object is archived, and must be restored first")));
+  }
   for (const std::string& detail :
        {code, error.First("/Error/Message"), error.First("/Error/Endpoint")}) {
     if (!detail.empty()) absl::StrAppend(&message, ": ", detail);
@@ -68,9 +75,15 @@ std::string S3Header(const Pairs& headers, const std::string& name) {
 
 bool IsS3Success(const S3Request& request, const HttpResponse& response) {
   if (response.status == 416) return !S3Header(request.headers, "range").empty();
-  // CopyObject can report an error after it has sent the status 200.
-  return response.status / 100 == 2 &&
-         (request.method != "PUT" || XmlFields(response.body).First("/Error/Code").empty());
+  if (response.status / 100 != 2) return false;
+  // A proxy's page has the status 200 too, and CopyObject can report an error after sending it.
+  if (request.method != "GET") {
+    return absl::StripAsciiWhitespace(response.body).empty() ||
+           !XmlFields(response.body).All("/CopyObjectResult").empty();
+  }
+  if (S3Header(request.headers, "range").empty()) return true;  // the caller parses it
+  return !S3Header(response.headers, "content-type").starts_with("text/html") &&
+         (response.status == 206 || !S3Header(response.headers, "etag").empty());
 }
 
 // Empty unless the response may be a complaint about the request's region.
@@ -121,9 +134,10 @@ absl::StatusOr<HttpResponse> S3Client::Send(S3Request request) {
     if (!absl::IsUnavailable(response.status()) || attempt == kS3Attempts ||
         SystemClock::Get()->MonotonicMs() > last_ms) {
       const S3Url url = address().UrlOf(request.name, "");
-      return absl::Status(response.status().code(),
-                          absl::StrCat(request.method, " ", url.origin, url.target, ": ",
-                                       response.status().message()));
+      const absl::Status error(response.status().code(),
+                               absl::StrCat(request.method, " ", url.origin, url.target, ": ",
+                                            response.status().message()));
+      return IsArchived(response.status()) ? AsArchived(error) : error;
     }
     const int64_t backoff_ms = backoff.NextMs();
     const auto jitter_ms =

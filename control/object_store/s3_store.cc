@@ -1,13 +1,12 @@
 #include "control/object_store/s3_store.h"
 
 #include <utility>
-#include <vector>
 
-#include "absl/strings/numbers.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/http/xml_fields.h"
 #include "control/object_store/s3_lifecycle.h"
+#include "control/object_store/s3_listing.h"
 
 namespace openefs::control {
 namespace {
@@ -65,11 +64,24 @@ class S3Store final : public ObjectStore {
     return page;
   }
 
+  absl::StatusOr<Page> ListTogether(const std::string& prefix, const std::string& after,
+                                    const std::string& marks) override {
+    return ListS3Together(*client_, prefix, after, marks);
+  }
+
   absl::StatusOr<std::string> DescribeExpiry(const std::string& prefix) override {
-    const absl::StatusOr<HttpResponse> rules = client_->Send({"GET", "", "lifecycle="});
-    if (absl::IsNotFound(rules.status())) return "";
-    if (!rules.ok()) return rules.status();
-    return FindExpiryRule(rules->body, prefix_ + prefix);
+    OPENEFS_ASSIGN_OR_RETURN(const std::string rules, ReadLifecycleRules());
+    OPENEFS_ASSIGN_OR_RETURN(const std::string rule, FindExpiryRule(rules, prefix_ + prefix));
+    if (!rule.empty()) return rule;
+    // Only Amazon has these, and other servers refuse the request in many ways.
+    const auto tiers = client_->Send({"GET", "", "intelligent-tiering="});
+    return tiers.ok() ? FindArchiveTier(tiers->body, prefix_ + prefix) : "";
+  }
+
+  absl::StatusOr<bool> KeepsDeletedObjects(const std::string& prefix) override {
+    OPENEFS_ASSIGN_OR_RETURN(const HttpResponse state, client_->Send({"GET", "", "versioning="}));
+    if (XmlFields(state.body).First("/VersioningConfiguration/Status") != "Enabled") return false;
+    return !ExpiresOldVersions(ReadLifecycleRules().value_or(""), prefix_ + prefix);
   }
 
   // Names no version, so a versioned bucket keeps the data and Object Lock permits the request.
@@ -83,35 +95,20 @@ class S3Store final : public ObjectStore {
                          absl::FunctionRef<bool()> has_enough) {
     std::string token;
     for (int pages = 0; pages < kMaxS3ListPages; ++pages) {
-      std::string query = "list-type=2&prefix=" + PercentEncode(prefix_ + prefix);
-      if (!token.empty()) query += "&continuation-token=" + PercentEncode(token);
-      if (token.empty() && !after.empty())
-        query += "&start-after=" + PercentEncode(prefix_ + after);
-      OPENEFS_ASSIGN_OR_RETURN(const HttpResponse response, client_->Send({"GET", "", query}));
-      const XmlFields page(response.body);
-      OPENEFS_RETURN_IF_ERROR(VisitPage(page, prefix, visit));
-      if (page.First("/ListBucketResult/IsTruncated") == "false" || has_enough())
-        return absl::OkStatus();
-      const std::string next = page.First("/ListBucketResult/NextContinuationToken");
-      if (next.empty() || next == token) break;
-      token = next;
+      OPENEFS_ASSIGN_OR_RETURN(const S3ListPage page,
+                               ReadS3ListPage(*client_, {prefix, after}, token));
+      for (const auto& [name, object] : page.objects) OPENEFS_RETURN_IF_ERROR(visit(name, object));
+      token = page.next;
+      if (token.empty() || has_enough()) return absl::OkStatus();
     }
     return client_->MalformedListing();
   }
 
-  absl::Status VisitPage(const XmlFields& page, const std::string& prefix,
-                         SizeVisitor visit) const {
-    const std::vector<std::string> keys = page.All("/ListBucketResult/Contents/Key");
-    const std::vector<std::string> sizes = page.All("/ListBucketResult/Contents/Size");
-    if (sizes.size() != keys.size()) return client_->MalformedListing();
-    for (size_t i = 0; i < keys.size(); ++i) {
-      uint64_t bytes = 0;
-      if (!absl::SimpleAtoi(sizes[i], &bytes)) return client_->MalformedListing();
-      const bool is_folder = keys[i].ends_with('/');
-      if (keys[i].starts_with(prefix_ + prefix) && !is_folder)
-        OPENEFS_RETURN_IF_ERROR(visit(keys[i].substr(prefix_.size()), {bytes}));
-    }
-    return absl::OkStatus();
+  absl::StatusOr<std::string> ReadLifecycleRules() {
+    absl::StatusOr<HttpResponse> rules = client_->Send({"GET", "", "lifecycle="});
+    if (absl::IsNotFound(rules.status())) return "<LifecycleConfiguration/>";
+    if (!rules.ok()) return rules.status();
+    return std::move(rules->body);
   }
 
   const std::unique_ptr<S3Client> client_;

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/repository/encoding.h"
 #include "control/repository/task_group.h"
@@ -23,6 +24,7 @@ absl::Status MarkerSet::Remove(const std::set<std::string>& ids) const {
 absl::StatusOr<bool> MarkerSet::Contains(const std::string& id) const {
   if (id.size() != kObjectIdBytes) return false;
   absl::Status found = store_.Get(prefix_ + absl::BytesToHexString(id), 0, 1).status();
+  if (IsArchived(found)) return true;
   if (found.ok() || absl::IsNotFound(found)) return found.ok();
   return found;
 }
@@ -34,6 +36,16 @@ absl::StatusOr<std::set<std::string>> MarkerSet::List() const {
     return absl::OkStatus();
   };
   OPENEFS_RETURN_IF_ERROR(store_.List(prefix_, collect));
+  return ids;
+}
+
+absl::StatusOr<std::set<std::string>> MarkerSet::ListProven() const {
+  OPENEFS_ASSIGN_OR_RETURN(const auto page,
+                           store_.ListProven(prefix_, "", ObjectStore::Proof::kLastMark));
+  std::set<std::string> ids;
+  for (const auto& [name, object] : page) {
+    if (const auto id = ParseObjectId(name.substr(prefix_.size()))) ids.insert(*id);
+  }
   return ids;
 }
 

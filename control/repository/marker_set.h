@@ -20,6 +20,8 @@ class MarkerSet {
   absl::Status Remove(const std::set<std::string>& ids) const;
   absl::StatusOr<bool> Contains(const std::string& id) const;
   absl::StatusOr<std::set<std::string>> List() const;
+  // By ObjectStore::ListProven.
+  absl::StatusOr<std::set<std::string>> ListProven() const;
 
  private:
   ObjectStore& store_;

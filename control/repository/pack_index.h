@@ -31,10 +31,11 @@ struct UnhealthyPacks {
   bool empty() const { return data.empty() && nodes.empty(); }
 };
 
-// Finds the tree's packs that are missing, too short or recorded as damaged.
-// DATA_LOSS: the tree has no readable index.
+// Finds the tree's packs that are missing, too short, archived or recorded as damaged.
+// DATA_LOSS: the tree has no readable index. `is_proven`: as for ListPacks.
 absl::StatusOr<UnhealthyPacks> FindUnhealthyPacks(const Repository& repository,
                                                   const std::string& file_system,
-                                                  const pb::TreeEntry& root);
+                                                  const pb::TreeEntry& root,
+                                                  bool is_proven = false);
 
 }  // namespace openefs::control

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/strip.h"
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/repository/encoding.h"
 #include "control/repository/pack.h"
@@ -28,8 +29,8 @@ uint32_t PackListing::NextGeneration() const {
   return std::min(highest, UINT32_MAX - 1) + 1;
 }
 
-absl::StatusOr<PackListing> ListPacks(const Repository& repository,
-                                      const std::string& file_system) {
+absl::StatusOr<PackListing> ListPacks(const Repository& repository, const std::string& file_system,
+                                      bool is_proven) {
   PackListing listing;
   const std::string prefix = PackPrefix(file_system);
   const auto collect = [&](const std::string& name, ListedObject object) {
@@ -38,9 +39,16 @@ absl::StatusOr<PackListing> ListPacks(const Repository& repository,
     const std::optional<std::string> id = ParseObjectId(std::string(hex));
     if (id.has_value() && is_record) listing.damaged.insert(*id);
     if (id.has_value() && !is_record) listing.bytes[*id] = object.bytes;
+    if (id.has_value() && !is_record && object.may_be_archived) listing.may_be_archived.insert(*id);
     return absl::OkStatus();
   };
-  OPENEFS_RETURN_IF_ERROR(repository.store().ListWithSizes(prefix, collect));
+  if (!is_proven) {
+    OPENEFS_RETURN_IF_ERROR(repository.store().ListWithSizes(prefix, collect));
+    return listing;
+  }
+  OPENEFS_ASSIGN_OR_RETURN(const auto page,
+                           repository.store().ListProven(prefix, "", ObjectStore::Proof::kNewMark));
+  for (const auto& [name, object] : page) OPENEFS_RETURN_IF_ERROR(collect(name, object));
   return listing;
 }
 
@@ -49,8 +57,9 @@ absl::Status RecordDamagedPacks(const Repository& repository, const std::string&
   ObjectStore& store = repository.store();
   const std::vector<std::string> packs(ids.begin(), ids.end());
   return RunInParallel(packs.size(), kParallelSmallRequests, [&](size_t i) {
-    if (absl::IsNotFound(store.Get(PackName(file_system, packs[i]), 0, 1).status()))
-      return absl::OkStatus();
+    absl::Status read = store.Get(PackName(file_system, packs[i]), 0, 1).status();
+    if (absl::IsNotFound(read)) return absl::OkStatus();
+    if (absl::IsUnavailable(read)) return read;  // it may only be missing from another server
     return store.Create(DamageRecordName(file_system, packs[i]), EncodeObjectFrame(""));
   });
 }

@@ -21,8 +21,9 @@ struct PackListing {
   uint32_t NextGeneration() const;
 };
 
-// Ignores objects with other names.
-absl::StatusOr<PackListing> ListPacks(const Repository& repository, const std::string& file_system);
+// Ignores objects with other names. `is_proven`: by ObjectStore::ListProven, with a new mark.
+absl::StatusOr<PackListing> ListPacks(const Repository& repository, const std::string& file_system,
+                                      bool is_proven = false);
 
 // No later backup will refer to these packs. A missing pack needs no record, and gets none.
 absl::Status RecordDamagedPacks(const Repository& repository, const std::string& file_system,

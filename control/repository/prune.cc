@@ -17,6 +17,7 @@
 #include "control/repository/chunk_marker.h"
 #include "control/repository/encoding.h"
 #include "control/repository/marker_set.h"
+#include "control/repository/proven_points.h"
 #include "control/repository/task_group.h"
 
 namespace openefs::control {
@@ -27,14 +28,6 @@ constexpr int kParallelRewrites = 4;
 
 absl::Status BackupsAreChanging(const std::string& file_system) {
   return absl::AbortedError("the backups of " + file_system + " are changing");
-}
-
-absl::StatusOr<std::set<std::string>> ListPointIds(const Repository& repository,
-                                                   const std::string& file_system) {
-  OPENEFS_ASSIGN_OR_RETURN(const auto points, repository.ListPoints(file_system));
-  std::set<std::string> ids;
-  for (const PointName& point : points) ids.insert(point.id);
-  return ids;
 }
 
 // Returns the trees of the suspended backups that no earlier prune has revoked.
@@ -166,7 +159,7 @@ absl::StatusOr<PrunePlan> PlanPrune(const Repository& repository, const std::str
   OPENEFS_ASSIGN_OR_RETURN(const std::set<std::string> begun, markers.List());
   OPENEFS_RETURN_IF_ERROR(check_unchanged());  // spares a backup that has just begun
   OPENEFS_ASSIGN_OR_RETURN(plan.suspended_trees, RevokeBackups(markers, begun, suspended));
-  OPENEFS_ASSIGN_OR_RETURN(plan.listed_points, ListPointIds(repository, file_system));
+  OPENEFS_ASSIGN_OR_RETURN(plan.listed_points, ListProvenPoints(repository, file_system));
   // A writer announces itself before it checks its marker, so one of the two sees the other.
   OPENEFS_RETURN_IF_ERROR(check_unchanged());
   return plan;
@@ -177,7 +170,7 @@ absl::StatusOr<PruneResult> Sweep(const Repository& repository, const PrunePlan&
   const absl::Status marked = MarkPlannedTrees(repository, plan, marker);
   if (absl::IsNotFound(marked) || absl::IsDataLoss(marked)) {
     // A point that was deleted meanwhile looks like damage.
-    OPENEFS_ASSIGN_OR_RETURN(const auto points, ListPointIds(repository, plan.file_system));
+    OPENEFS_ASSIGN_OR_RETURN(const auto points, ListProvenPoints(repository, plan.file_system));
     return std::ranges::includes(points, plan.listed_points) ? absl::DataLossError(marked.message())
                                                              : BackupsAreChanging(plan.file_system);
   }

@@ -31,7 +31,6 @@ absl::Status FenceOlderWriters(JobContext& context, const std::vector<GroupId>& 
 
 absl::Status FenceBucketWriters(JobContext& context, const std::vector<GroupId>& groups) {
   const pb::Bucket& bucket = context.cluster->map().bucket();
-  if (!bucket.draining()) return absl::OkStatus();
   pb::PlacementGroup ia;
   ia.set_id(kBucketGroups[0]);
   ia.set_membership(bucket.membership());
@@ -41,7 +40,8 @@ absl::Status FenceBucketWriters(JobContext& context, const std::vector<GroupId>&
 }
 
 absl::Status FenceOlderWriters(JobContext& context, const std::vector<GroupId>& groups) {
-  OPENEFS_RETURN_IF_ERROR(FenceBucketWriters(context, groups));
+  if (context.cluster->map().bucket().draining())
+    OPENEFS_RETURN_IF_ERROR(FenceBucketWriters(context, groups));
   std::vector<const pb::PlacementGroup*> all;
   for (const pb::PlacementGroup& group : context.cluster->map().placement_groups())
     all.push_back(&group);

@@ -11,10 +11,10 @@ namespace openefs::control {
 absl::Status FenceOlderWriters(JobContext& context, const std::vector<GroupId>& groups,
                                const std::vector<const pb::PlacementGroup*>& placement_groups);
 
-// The same for the two that stand for the bucket, if it drains.
+// The same for the two that stand for the bucket.
 absl::Status FenceBucketWriters(JobContext& context, const std::vector<GroupId>& groups);
 
-// The same for all placement groups of the context's map, and for its bucket.
+// The same for all placement groups of the context's map, and for its bucket if that drains.
 absl::Status FenceOlderWriters(JobContext& context, const std::vector<GroupId>& groups);
 
 }  // namespace openefs::control

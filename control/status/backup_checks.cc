@@ -21,6 +21,11 @@ void HealthChecks::CheckBackups() {
                          " cannot use the backup store: ", probe.error(), "."),
             {"openefs backup stores", "every control node needs access to the current one"});
   }
+  if (!backups.expiry_rule.empty()) {
+    Degrade(absl::StrCat("In the backup store, ", backups.expiry_rule, ", which destroys backups."),
+            {"openefs backup verification --now",
+             "once the rule is removed, to find the backups that it has harmed"});
+  }
   for (const std::string& id : backups.fenced_stores) {
     Advise(absl::StrCat("Backup store ", id,
                         " has another writer: this cluster was cloned or went back in time. "

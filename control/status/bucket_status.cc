@@ -41,6 +41,7 @@ boost::json::value DescribeBucket(const Observation& seen) {
                              {"unused_bytes", report.sweep.listing().garbage().bytes()},
                              {"listed_ms", report.sweep.listing().time_ms()},
                              {"damaged_objects", report.use.damaged_size()},
+                             {"archived_objects", report.use.archived_size()},
                              {"deletes_objects", report.sweep.stop() == pb::BucketSweep::NONE},
                              {"since_ms", report.use.since_ms()},
                              {"requests", boost::json::object{{"get", requests.gets()},
@@ -79,6 +80,8 @@ std::string DescribeDrain(const BucketReport& report) {
   } else if (!report.move.pause().empty()) {
     absl::StrAppend(&line, "; waiting for ", report.move.pause());
   }
+  if (!report.use.archived().empty())
+    absl::StrAppend(&line, "; restore the archived objects that `openefs fsck --data` names");
   if (!report.use.damaged().empty())
     absl::StrAppend(&line, "; remove the damaged files that `openefs fsck --data` names");
   return line;
@@ -101,7 +104,8 @@ void ExportBucket(const Observation& seen) {
 
 Remedy RepairBucket() {
   return {"openefs cluster bucket set --help",
-          "if the keys have changed; otherwise repair the server or the network"};
+          "if the keys have changed, or to go on with a copy; otherwise repair the server or the "
+          "network"};
 }
 
 void HealthChecks::CheckBucket() {
@@ -119,6 +123,13 @@ void HealthChecks::CheckBucket() {
         absl::StrCat("The bucket has lost or changed at least ",
                      Counted(static_cast<uint64_t>(report.use.damaged_size()), "object"), "."),
         {"openefs fsck --data", "it names the files; restore or remove them"});
+  }
+  if (!report.use.archived().empty()) {
+    Add(Health::kDegraded, DataSafety::kUnreadable,
+        absl::StrCat("The bucket has archived at least ",
+                     Counted(static_cast<uint64_t>(report.use.archived_size()), "object"),
+                     ", so readers of their files wait."),
+        {"openefs fsck --data", "it names them; restore them to an online storage class"});
   }
   if (const std::string& rule = report.sweep.listing().expiry_rule(); !rule.empty()) {
     Add(Health::kDegraded, DataSafety::kAtRisk,

@@ -120,11 +120,19 @@ bool RegistersOwnLocation(const tls::Identity& node, const pb::SegmentRequest& r
 
 bool FrontEndMayRead(const std::string& key) {
   if (key.starts_with(home_directory_keys::AllUserGroups())) return true;
-  static const auto* const kPrefixes = new std::array{
-      efs_keys::Addresses(),         efs_keys::AllMountTargets(), efs_keys::AllFileSystems(),
-      efs_keys::AllSecurityGroups(), efs_keys::AllAccessPoints(), efs_keys::KmsKeys(),
-      efs_keys::Network(),           efs_keys::Settings(),        efs_keys::AwaitedHosts(),
-      efs_keys::HaltedRestart(),     efs_keys::Maintenance(),     std::string(bucket_keys::kUse)};
+  static const auto* const kPrefixes = new std::array{efs_keys::Addresses(),
+                                                      efs_keys::AllMountTargets(),
+                                                      efs_keys::AllFileSystems(),
+                                                      efs_keys::AllSecurityGroups(),
+                                                      efs_keys::AllAccessPoints(),
+                                                      efs_keys::KmsKeys(),
+                                                      efs_keys::Network(),
+                                                      efs_keys::Settings(),
+                                                      efs_keys::AwaitedHosts(),
+                                                      efs_keys::HaltedRestart(),
+                                                      efs_keys::Maintenance(),
+                                                      std::string(bucket_keys::kUse),
+                                                      std::string(bucket_keys::kMark)};
   return std::ranges::any_of(*kPrefixes,
                              [&](const std::string& each) { return key.starts_with(each); });
 }

@@ -65,7 +65,7 @@ class BucketCases:
         return self.cluster.run("cluster", "bucket", "set", url, "--endpoint", self.proxy.endpoint, *options)
 
     def objects(self):
-        return {each.key: each.size for each in self.bucket.objects.filter(Prefix="prod/cold-data/")}
+        return {each.key: each.size for each in self.bucket.objects.filter(Prefix="prod/cold-data/") if "mark" not in each.key}
 
     def status(self):
         return json.loads(self.cluster.run("cluster", "status", "--json").stdout)
@@ -220,6 +220,10 @@ class BucketCases:
         self.cluster.must("cluster", "bucket", "take-over")
         self.assertTrue(self.status()["bucket"]["deletes_objects"])
         self.assertEqual(len(list(self.bucket.objects.filter(Prefix="prod/cold-writers/"))), 1)
+        self.bucket.Object("prod/cold-writers/0123").put(Body=b"in use")
+        self.go_to_day(2)
+        dev.wait(lambda: not self.status()["bucket"]["deletes_objects"])
+        self.assertIn("Do not delete its objects", self.cluster.must("cluster", "bucket", "drain", "--yes"))
 
 
 class OnRadosgw(BucketCases, disaster.DisasterCase):

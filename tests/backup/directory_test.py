@@ -29,7 +29,7 @@ class DirectoryStore(disaster.DisasterCase):
         self.assertIn("wrong recovery key", cluster.run("backup", "attach", directory, "--recovery-key", SAMPLE / "recovery-key").stderr)
         self.check_on_new_cluster(cluster, store, points)
 
-        packs = min(directory.glob("packs/*"))  # of one file system
+        packs = min(directory.glob("packs/fs-*"))  # of one file system
         for pack in packs.iterdir():
             pack.write_bytes(pack.read_bytes()[:100_000])
         verified = self.offline("verify", *store, status=1)

@@ -4,6 +4,7 @@ import collections
 import http.client
 import http.server
 import random
+import re
 import threading
 import time
 
@@ -34,7 +35,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def serve(self):
         proxy = self.server
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        is_data = "/cold-data/" in self.path.partition("?")[0]
+        is_data = bool(re.search(r"/cold-data/\w{32}$", self.path))
         while proxy.state == "hung":
             time.sleep(0.1)
         with proxy.lock:

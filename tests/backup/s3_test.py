@@ -59,7 +59,7 @@ class S3Cases:
         self.assertIn(": ok", self.offline("verify", "s3://backups/new", *self.options, point))
 
         cluster.must("backup", "delete", point)
-        disaster.dev.wait(lambda: self.keys("new/packs/") + self.keys("new/points/") == [])
+        disaster.dev.wait(lambda: self.keys("new/packs/fs-") + self.keys("new/points/fs-") == [])
 
     def back_up_through_an_outage(self, cluster):
         self.server.gateway.kill()
@@ -79,9 +79,9 @@ class S3Cases:
         old = self.start_cluster()
         old.must("backup", "set-store", *store)
         points = old.make_points("general", random_blocks=20)
-        kept = self.keys("prod/packs/")
+        kept = self.keys("prod/packs/fs-")
         old.must("backup", "delete", old.back_up("general", "--full"))
-        disaster.dev.wait(lambda: set(self.keys("prod/packs/")) <= set(kept))  # pruning works under the lock
+        disaster.dev.wait(lambda: set(self.keys("prod/packs/fs-")) <= set(kept))  # pruning works under the lock
         old.stop()
 
         time.sleep(1)  # S3's times have whole seconds

@@ -35,7 +35,8 @@ struct ColdSite {
             site->items};
   }
   Bucket Open() {
-    return Bucket::Connect(bucket_test::AccessOf(site->client), {.connect = bucket.Connector()})
+    return Bucket::Connect(bucket_test::AccessOf(site->client), &site->client,
+                           {.connect = bucket.Connector()})
         .value();
   }
   BucketReport Report() {
@@ -216,7 +217,8 @@ TEST_CASE("bucket: garbage and orphans are deleted after a week of rounds, and n
   CHECK(history.main.Report().sweep.listing().garbage().objects() == 2);
   history.PassHours(50);
   CHECK(history.bucket.CountData() == kColdFiles);
-  CHECK(history.bucket.objects.size() == kColdFiles + 3);  // the config, a token and the notes
+  // The config, a token, the notes, and three marks for each class.
+  CHECK(history.bucket.objects.size() == kColdFiles + 9);
   CHECK(history.main.Report().sweep.listing().live().objects() == kColdFiles);
 }
 
@@ -257,6 +259,29 @@ TEST_CASE("bucket: a listing finds lost objects, but is not believed by itself")
   for (int file = 0; file < kColdFiles; ++file) history.main.Replace(file);
   history.PassHours(1);
   CHECK(history.main.Report().use.damaged().empty());
+}
+
+TEST_CASE("bucket: a listing finds archived objects, which are forgotten once restored") {
+  BucketHistory history;
+  history.bucket.archived.insert(ObjectName(*history.main.Live().begin()));
+  history.PassHours(25);
+  CHECK(history.main.Report().use.archived_size() == 1);
+  CHECK(history.main.Report().use.damaged().empty());
+  history.bucket.archived.clear();
+  history.PassHours(1);
+  CHECK(history.main.Report().use.archived().empty());
+}
+
+TEST_CASE("bucket: a copy that lacks objects does not become the bucket") {
+  BucketHistory history;
+  TestBucket copy;
+  copy.objects = history.bucket.objects;
+  history.main.Replace(0);
+  history.PassHours(1);
+  const std::string endpoint = GENERATE("", "new");
+  CHECK_THAT(copy.SetFor(history.main.Context(), "s3://cold", endpoint).ToString(),
+             Catch::Contains("lacks objects that files use"));
+  CHECK(history.main.Open().CheckIdentity() == absl::OkStatus());
 }
 
 TEST_CASE("bucket: no random history deletes an object that was live within a week", "[seeds]") {

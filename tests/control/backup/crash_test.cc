@@ -106,7 +106,7 @@ TEST_CASE_METHOD(World, "expired and stopped backups leave nothing despite a cra
     REQUIRE(StoredObjects() == 0);
     REQUIRE(HeldSnapshots() == 0);
     REQUIRE(Count("recovery-point") == 0);
-    REQUIRE(Count("backup-") == 3);  // the store, the vault and the writer's tokens
+    REQUIRE(Count("backup-") == 4);  // the store, its mark, the vault and the writer's tokens
   }
 }
 

@@ -54,7 +54,7 @@ TEST_CASE_METHOD(World, "a partial restore fails and leaves no file system", "[b
   json::object where = {{"newFileSystem", "true"}};
   SECTION("a path is missing") { where["ItemsToRestore"] = R"(["/a", "/missing"])"; }
   SECTION("the packs are missing") {
-    REQUIRE(std::filesystem::remove_all(store_path + "/packs") > 0);
+    REQUIRE(std::filesystem::remove_all(store_path + "/packs/" + source) > 0);
   }
   const json::object job = StartRestore(backup, where);
   RunRestores();

@@ -107,7 +107,7 @@ TEST_CASE_METHOD(TroubledWorld, "after a long outage, expiry waits for a backup"
 
 TEST_CASE_METHOD(TroubledWorld, "a damaged point is reported and replaces no other", "[backup]") {
   const json::object good = BackupFor(1);
-  const std::string packs = store_path + "/packs";
+  const std::string packs = store_path + "/packs/" + source;
   std::filesystem::copy(packs, directory / "first", std::filesystem::copy_options::recursive);
   const json::object full = Backup({{"BackupOptions", {{"Full", "enabled"}}}});
   CHECK(full.at("Incremental") == false);

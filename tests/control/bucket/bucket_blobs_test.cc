@@ -23,13 +23,14 @@ struct ClusterWithBucket {
   ClusterWithBucket() { REQUIRE(bucket.SetFor(Context()) == absl::OkStatus()); }
 
   JobContext Context() {
-    return {on.groups, on.blobs, on.connect, on.clock, on.signal, on.groups.State(), on.items};
+    return {groups, on.blobs, on.connect, on.clock, on.signal, groups.State(), on.items};
   }
   absl::Status Change(pb::SetBucket::Change change, const std::vector<std::string>& zones = {}) {
-    return ChangeBucket(on.groups, on.signal, on.groups.State()->map().bucket(), change, zones);
+    return ChangeBucket(groups, on.signal, groups.State()->map().bucket(), change, zones);
   }
 
   JobOnGroups on{nullptr};
+  SharedGroups groups;
   TestBucket bucket;
 };
 
@@ -41,8 +42,13 @@ struct StoredBlob : ClusterWithBucket {
     bucket.data_gets = 0;
   }
 
+  absl::Status WriteAnother() {
+    return blobs.Write({Buffer::Copy(content)}, {nullptr, {StorageClass::kArchive}, {}, true})
+        .status();
+  }
+
   const std::string content = std::string(100'000, 'a') + std::string(100'000, 'b');
-  TestBucketBlobs blobs{bucket, AccessOf(on.groups), on.groups.State()->map()};
+  TestBucketBlobs blobs{bucket, AccessOf(groups), groups.State()->map(), nullptr, &groups};
   datastore::BlobRange range;
 };
 
@@ -81,11 +87,83 @@ TEST_CASE("bucket: an object is lost only if the right bucket says so again and 
     stored.blobs.access.mutable_bucket()->set_id("another");
     expected = absl::StatusCode::kUnavailable;
   }
+  SECTION("an older copy answers") {
+    auto copy = objects;
+    copy.erase(name);
+    REQUIRE(stored.WriteAnother().ok());
+    MutexLock lock(stored.bucket.mu);
+    objects = copy;
+    expected = absl::StatusCode::kUnavailable;
+  }
+  SECTION("it is archived") {
+    stored.bucket.archived.insert(name);
+    expected = absl::StatusCode::kUnavailable;
+  }
   SECTION("the key is refused") {
     stored.bucket.failure = absl::PermissionDeniedError("AccessDenied");
     expected = absl::StatusCode::kUnavailable;
   }
   CHECK(stored.blobs.Read(stored.range).status().code() == expected);
+}
+
+TEST_CASE("bucket: an upload fails if another server has taken it") {
+  StoredBlob stored;
+  std::map<std::string, std::string> other;
+  if (GENERATE(false, true)) other = stored.bucket.objects;  // becomes an older copy
+  REQUIRE(stored.WriteAnother().ok());
+  const auto swap = [&](const std::string& name) {
+    if (BlobOfObject(name).has_value()) std::swap(other, stored.bucket.objects);
+  };
+  stored.bucket.before_put = [&](const std::string& name) {
+    MutexLock lock(stored.bucket.mu);
+    swap(name);
+  };
+  SECTION("it stays") {}
+  SECTION("the right one is back at once") { stored.bucket.after_put = swap; }
+  CHECK(absl::IsUnavailable(stored.WriteAnother()));
+  stored.blobs.client.reset();  // its thread uses the bucket
+}
+
+TEST_CASE("bucket: a new address gets every upload that succeeds, or is refused") {
+  StoredBlob stored;
+  TestBucket copy;
+  copy.objects = stored.bucket.objects;
+  const auto endpoint = [&] { return AccessOf(stored.groups).bucket().location().endpoint(); };
+  absl::Status moved;
+  SECTION("an upload is under way while the address changes") {
+    stored.bucket.before_put = [&](const std::string& name) {
+      if (BlobOfObject(name).has_value()) moved = copy.SetFor(stored.Context(), "s3://cold", "new");
+    };
+    CHECK(absl::IsUnavailable(stored.WriteAnother()));
+    CHECK(moved == absl::OkStatus());
+    CHECK(endpoint() == "new");
+  }
+  SECTION("an upload ends after the objects were compared") {
+    bool has_written = false;
+    copy.before_put = [&](const std::string& name) {
+      if (name.find("mark") != name.npos && !std::exchange(has_written, true))
+        CHECK(stored.WriteAnother() == absl::OkStatus());
+    };
+    moved = copy.SetFor(stored.Context(), "s3://cold", "new");
+    CHECK_THAT(moved.ToString(), Catch::Contains("copy its new objects"));
+    CHECK(endpoint().empty());
+    CHECK(stored.WriteAnother() == absl::OkStatus());
+  }
+}
+
+TEST_CASE("bucket: an older copy with all objects in use can become the bucket") {
+  StoredBlob stored;
+  TestBucket copy;
+  copy.objects = stored.bucket.objects;
+  REQUIRE(stored.WriteAnother().ok());
+  const auto check = [&](TestBucket& server) {
+    return Bucket::Connect(AccessOf(stored.groups), &stored.groups, {.connect = server.Connector()})
+        ->CheckIdentity();
+  };
+  CHECK(LacksMark(check(copy)));
+  REQUIRE(copy.SetFor(stored.Context()) == absl::OkStatus());
+  CHECK(check(copy) == absl::OkStatus());
+  CHECK(LacksMark(check(stored.bucket)));
 }
 
 TEST_CASE("bucket: while it is down, reads fail without a request, until it is back") {
@@ -106,10 +184,10 @@ TEST_CASE("bucket: while it is down, reads fail without a request, until it is b
 
 TEST_CASE("bucket: writers to full disks wait only while room can still come") {
   ClusterWithBucket cluster;
-  TestBucketBlobs front_end(cluster.bucket, AccessOf(cluster.on.groups),
-                            cluster.on.groups.State()->map(), std::make_unique<FullDisks>());
+  TestBucketBlobs front_end(cluster.bucket, AccessOf(cluster.groups), cluster.groups.State()->map(),
+                            std::make_unique<FullDisks>());
   const auto write = [&](const std::string& zone) {
-    front_end.client->SetClusterMap(metadata::MapOf(cluster.on.groups.State()));
+    front_end.client->SetClusterMap(metadata::MapOf(cluster.groups.State()));
     return front_end.Write({Buffer::Copy("x")}, {nullptr, {.zone = zone}, {.file_system = 7}})
         .status();
   };
@@ -124,7 +202,7 @@ TEST_CASE("bucket: writers to full disks wait only while room can still come") {
 
 TEST_CASE("bucket: set-up refuses another bucket and another cluster's, and changes nothing") {
   ClusterWithBucket cluster;
-  const uint64_t membership = cluster.on.groups.State()->map().bucket().membership();
+  const uint64_t membership = cluster.groups.State()->map().bucket().membership();
   TestBucket other;
   CHECK_THAT(std::string(other.SetFor(cluster.Context(), "s3://other").message()),
              Catch::Contains("run `openefs cluster bucket drain` first"));
@@ -135,7 +213,7 @@ TEST_CASE("bucket: set-up refuses another bucket and another cluster's, and chan
   cluster.bucket.objects.at(kBucketConfig) = config.SerializeAsString();
   CHECK_THAT(std::string(cluster.bucket.SetFor(cluster.Context()).message()),
              Catch::Contains("another cluster"));
-  CHECK(cluster.on.groups.State()->map().bucket().membership() == membership);
+  CHECK(cluster.groups.State()->map().bucket().membership() == membership);
 }
 
 }  // namespace openefs::control::bucket_test

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <catch2/catch.hpp>
+#include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -12,6 +14,7 @@
 #include "control/bucket/bucket_blobs.h"
 #include "control/bucket/object_format.h"
 #include "metadata/secrets/bucket_record.h"
+#include "tests/control/groups.h"
 #include "tests/server/support/memory_blobs.h"
 
 namespace openefs::control::bucket_test {
@@ -22,6 +25,9 @@ struct TestBucket {
   absl::Status failure;       // of every request
   size_t listed_of_each = 1;  // listings have only every n-th data object
   int corrupt_gets = 0;       // so many of the next reads of data are damaged on their way
+  std::set<std::string> archived;
+  std::function<void(const std::string& name)> before_put = [](const auto&) {};
+  std::function<void(const std::string& name)> after_put = [](const auto&) {};  // holds `mu`
   int data_gets = 0;
   int data_puts = 0;
   absl::StatusOr<std::string> expiry = "";
@@ -37,10 +43,12 @@ struct TestBucket {
     explicit Store(TestBucket* bucket) : bucket_(*bucket) {}
 
     absl::Status Put(const std::string& name, std::string bytes) override {
+      bucket_.before_put(name);
       MutexLock lock(bucket_.mu);
       if (!bucket_.failure.ok()) return bucket_.failure;
-      bucket_.data_puts += name.starts_with(kDataObjects) ? 1 : 0;
+      bucket_.data_puts += BlobOfObject(name).has_value() ? 1 : 0;
       bucket_.objects[name] = std::move(bytes);
+      bucket_.after_put(name);
       return absl::OkStatus();
     }
     absl::Status Create(const std::string& name, const std::string& bytes) override {
@@ -51,10 +59,11 @@ struct TestBucket {
                                     size_t length) override {
       MutexLock lock(bucket_.mu);
       if (!bucket_.failure.ok()) return bucket_.failure;
-      const bool is_data = name.starts_with(kDataObjects);
+      const bool is_data = BlobOfObject(name).has_value();
       bucket_.data_gets += is_data ? 1 : 0;
       const auto found = bucket_.objects.find(name);
       if (found == bucket_.objects.end()) return absl::NotFoundError(name);
+      if (bucket_.archived.contains(name)) return AsArchived(absl::DataLossError(name));
       std::string bytes = found->second.substr(std::min(offset, found->second.size()), length);
       if (is_data && bucket_.corrupt_gets-- > 0) bytes.back() ^= 1;
       return bytes;
@@ -64,9 +73,10 @@ struct TestBucket {
       size_t number = 0;
       absl::Status status = bucket_.failure;
       for (const auto& [name, bytes] : bucket_.objects) {
-        const bool is_hidden = prefix == kDataObjects && ++number % bucket_.listed_of_each != 0;
+        const bool is_hidden =
+            BlobOfObject(name).has_value() && ++number % bucket_.listed_of_each != 0;
         if (status.ok() && name.starts_with(prefix) && !is_hidden)
-          status = visit(name, {bytes.size()});
+          status = visit(name, {bytes.size(), bucket_.archived.contains(name)});
       }
       return status;
     }
@@ -90,11 +100,13 @@ struct TestBucket {
   }
 
   // As `openefs cluster bucket set`.
-  absl::Status SetFor(JobContext context, const std::string& url = "s3://cold") {
+  absl::Status SetFor(JobContext context, const std::string& url = "s3://cold",
+                      const std::string& endpoint = "") {
     const pb::ClusterState state = GetClusterState(context.metadata).value();
     context.cluster = std::make_shared<const pb::ClusterState>(state);
     BucketSettings settings;
     settings.bucket.mutable_location()->set_url(url);
+    settings.bucket.mutable_location()->set_endpoint(endpoint);
     return SetBucket(context, nullptr, settings, {.connect = Connector()}).status();
   }
 };
@@ -104,25 +116,36 @@ inline pb::BucketAccess AccessOf(metadata::MetadataClient& client) {
   return metadata::ReadBucketAccess(records, nullptr, metadata::BucketRight::kWrite).value();
 }
 
-// The reports of a link's own thread go nowhere, as the test's metadata is for one thread.
-class NoMetadata final : public metadata::MetadataClient {
+// Groups for several threads, such as those of a link.
+class SharedGroups final : public metadata::MetadataClient {
  public:
-  void Execute(std::unique_ptr<pb::SegmentRequest>, metadata::SegmentCallback done) override {
-    done(absl::CancelledError("not of use here"));
+  void Execute(std::unique_ptr<pb::SegmentRequest> request,
+               metadata::SegmentCallback done) override {
+    MutexLock lock(mu_);
+    groups_.Execute(std::move(request), std::move(done));
   }
+  metadata::ClusterStatePtr State() {
+    MutexLock lock(mu_);
+    return groups_.State();
+  }
+
+ private:
+  Mutex mu_;
+  Groups groups_;
 };
 
 // The production blob client over a TestBucket, with calls that block.
 class TestBucketBlobs {
  public:
   TestBucketBlobs(TestBucket& bucket, pb::BucketAccess first, const pb::ClusterMap& map,
-                  std::unique_ptr<datastore::BlobClient> disks = nullptr)
+                  std::unique_ptr<datastore::BlobClient> disks = nullptr,
+                  SharedGroups* records = nullptr)
       : access(std::move(first)) {
     const auto open = [this](const auto&) { return access; };
     const bool is_front_end = disks != nullptr;
     if (!is_front_end) disks = std::make_unique<openefs::testing::NoBlobs>();
-    client = WithBucket(std::move(disks),
-                        {&metadata_, open, "a test", is_front_end, bucket.Connector()});
+    client = WithBucket(std::move(disks), {records == nullptr ? &own_records_ : records, open,
+                                           "a test", is_front_end, bucket.Connector()});
     client->SetClusterMap(std::make_shared<const pb::ClusterMap>(map));
     AwaitReach(true);
   }
@@ -150,7 +173,7 @@ class TestBucketBlobs {
   pb::BucketAccess access;  // what the record says
 
  private:
-  NoMetadata metadata_;
+  SharedGroups own_records_;  // if the test's metadata is for one thread
   const std::shared_ptr<StopSignal> signal_ = std::make_shared<StopSignal>();
 
  public:

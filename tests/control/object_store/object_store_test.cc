@@ -226,6 +226,7 @@ TEST_CASE("S3 store: only NoSuchKey means that an object is missing") {
        {404, "NoSuchBucket", Code::kFailedPrecondition, 1},
        {301, "PermanentRedirect", Code::kFailedPrecondition, 1},
        {403, "AccessDenied", Code::kPermissionDenied, 1},
+       {403, "InvalidObjectState", Code::kDataLoss, 1},
        {403, "QuotaExceeded", Code::kResourceExhausted, 1},
        {507, "XMinioStorageFull", Code::kResourceExhausted, 1},
        {503, "SlowDown", Code::kUnavailable, 6}}));
@@ -251,8 +252,19 @@ TEST_CASE("S3 store: a listing follows its pages, and is never cut short silentl
   }
 }
 
+TEST_CASE("S3 store: a proxy's page is no object, and confirms no write") {
+  const std::string page = "<html>Down for maintenance</html>";
+  const Pairs of_file = {{"ETag", "e"}, {"Content-Type", "text/html; charset=utf-8"}};
+  ScriptedS3 s3{GENERATE_REF(HttpResponse{200, {}, page}, HttpResponse{200, of_file, page},
+                             HttpResponse{206, of_file, page})};
+  CHECK(absl::IsUnavailable(s3.store->Put("a", "bytes")));
+  CHECK(absl::IsUnavailable(s3.store->Get("a", 0, 5).status()));
+  CHECK(absl::IsUnavailable(s3.store->Delete("a")));
+  CHECK(absl::IsUnavailable(s3.store->DescribeExpiry("a").status()));
+}
+
 TEST_CASE("S3 store: ranges, and a server that has stopped") {
-  ScriptedS3 s3{HttpResponse{206, {}, "234"}, HttpResponse{200, {}, "0123456"},
+  ScriptedS3 s3{HttpResponse{206, {}, "234"}, HttpResponse{200, {{"ETag", "e"}}, "0123456"},
                 S3Failure(416, "InvalidRange")};
   for (const char* expected : {"234", "234", ""}) CHECK(Must(s3.store->Get("a", 2, 3)) == expected);
   CHECK(*s3.requests().front().Header("range") == "bytes=2-4");

@@ -12,10 +12,12 @@ TEST_CASE("S3 lifecycle: only a rule that harms objects under the prefix is foun
     return on + "<Transition><Days>1</Days><StorageClass>" + to + "</StorageClass></Transition>";
   };
   const auto effect = [&](const std::string& rule) {
-    const std::string found = FindExpiryRule(
-        "<LifecycleConfiguration><Rule><ID>logs</ID><Prefix>logs/</Prefix>" + expires +
-            "</Rule><Rule><ID>r</ID>" + rule + "</Rule></LifecycleConfiguration>",
-        "prod/cold-data/");
+    const std::string found =
+        FindExpiryRule("<LifecycleConfiguration><Rule><ID>logs</ID><Prefix>logs/</Prefix>" +
+                           expires + "</Rule><Rule><ID>r</ID>" + rule +
+                           "</Rule></LifecycleConfiguration>",
+                       "prod/cold-data/")
+            .value();
     return found.empty() ? "" : found.substr(found.find("\"r\" ") + 4);
   };
   CHECK(effect(expires) == "deletes objects");
@@ -33,6 +35,39 @@ TEST_CASE("S3 lifecycle: only a rule that harms objects under the prefix is foun
                     "</Expiration><NoncurrentVersionExpiration><NoncurrentDays>7</NoncurrentDays>"
                     "</NoncurrentVersionExpiration>")
             .empty());
+  CHECK(effect(moves("CLOUDTIER")) == "moves objects to the unknown class CLOUDTIER");
+  CHECK(effect(on + "<Shred><Days>1</Days></Shred>") == "has the unknown action Shred");
+  CHECK(effect(on + "<Expiration><CreatedBeforeDate>2030</CreatedBeforeDate></Expiration>") ==
+        "has the unknown action Expiration/CreatedBeforeDate");
+  CHECK(effect("<Action><Delete/></Action><Condition><Age>30</Age></Condition>") ==
+        "deletes objects");
+  CHECK(effect("<Action><Delete/></Action><Condition><IsLive>false</IsLive></Condition>").empty());
+  CHECK(effect("<Action><SetStorageClass>NEARLINE</SetStorageClass></Action>").empty());
+}
+
+TEST_CASE("S3 lifecycle: what is not understood is not harmless") {
+  const auto find = [](const std::string& rules) {
+    return FindExpiryRule("<LifecycleConfiguration>" + rules + "</LifecycleConfiguration>", "a/");
+  };
+  CHECK(find("").value().empty());
+  CHECK(find("<Policy>delete</Policy>").value() == "a lifecycle rule has an unknown form");
+  CHECK(find("<Rule id='1'><Status>Enabled</Status></Rule>").value() ==
+        "a lifecycle rule has an unknown form");
+  for (const char* answer : {"", "<html/>", "<ListBucketResult/>", "<LifecycleConfiguration>"})
+    CHECK_FALSE(FindExpiryRule(answer, "a/").ok());
+}
+
+TEST_CASE("S3 lifecycle: archive tiers, and rules for old versions") {
+  const std::string tier =
+      "<IntelligentTieringConfiguration><Id>t</Id><Filter><Prefix>a</Prefix></Filter>"
+      "<Status>Enabled</Status><Tiering><AccessTier>ARCHIVE_ACCESS</AccessTier></Tiering>"
+      "</IntelligentTieringConfiguration>";
+  CHECK(FindArchiveTier(tier, "a/") ==
+        "the Intelligent-Tiering rule \"t\" moves objects to ARCHIVE_ACCESS");
+  CHECK(FindArchiveTier(tier, "b/").empty());
+  const std::string rule = "<Rule><Prefix>a</Prefix><NoncurrentVersionExpiration/></Rule>";
+  CHECK(ExpiresOldVersions(rule, "a/"));
+  CHECK_FALSE(ExpiresOldVersions(rule, "b/"));
 }
 
 }  // namespace openefs::control
