@@ -225,7 +225,8 @@ constexpr VerdictCase kVerdictCases[] = {
     {"or of a disk", "healthy, at risk", "", [](Scene& s) { s.PutOnDisks("sda", "sda", "sda"); }},
     {"or of a disk", "healthy, at risk", "",  // only the mirror is elsewhere
      [](Scene& s) {
-       s.PutOnDisks("sda", "sda", "sdb").state.mutable_map()->mutable_placement_groups(0)->mutable_node_ids()->Truncate(1);
+       s.PutOnDisks("sda", "sda", "sdb");
+       s.state.mutable_map()->mutable_placement_groups(0)->mutable_node_ids()->Truncate(1);
      }},
     {"the metadata disk, but not of a data disk", "degraded, at risk", "cluster status",
      [](Scene& s) { s.PutOnDisks("sda", "sdb", "sdc").backlog.least_spare = 0; }},
