@@ -15,6 +15,7 @@
 #include "common/resource_limits.h"
 #include "common/text.h"
 #include "common/this_build.h"
+#include "common/upgrade_hold.h"
 #include "datastore/client/blob_client.h"
 #include "metadata/client/cluster_watcher.h"
 #include "metadata/client/maintenance_windows.h"
@@ -297,6 +298,7 @@ class FrontEndImpl final : public FrontEnd {
     self->mutable_load()->set_written_bytes(load.written_bytes);
     self->mutable_load()->set_connections(static_cast<uint32_t>(server_->connections()));
     AddLimits(self);
+    self->mutable_build()->set_upgrade_hold(FindUpgradeHold());
     services()->name_clashes().Tell(self);
     *self->mutable_probe() = probe_->Report();
     if (!with_clients) return;

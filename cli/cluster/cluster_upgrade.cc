@@ -31,8 +31,8 @@ absl::Status Upgrade(const ClusterLocation& location) {
 
 void AddClusterUpgradeCommand(CLI::App& cluster, int* exit_code) {
   auto location = std::make_shared<ClusterLocation>();
-  CLI::App* upgrade =
-      cluster.add_subcommand("upgrade", "Finalize an upgrade. You cannot downgrade afterwards");
+  CLI::App* upgrade = cluster.add_subcommand(
+      "upgrade", "Finalize an upgrade now, even a held one. You cannot downgrade afterwards");
   AddClusterLocationOptions(*upgrade, location.get());
   upgrade->callback([location, exit_code] {
     const absl::Status status = Upgrade(*location);

@@ -14,6 +14,7 @@
 #include "common/log.h"
 #include "common/metrics/metrics_server.h"
 #include "common/metrics/readiness.h"
+#include "common/upgrade_hold.h"
 #include "control/enrolment/renewal.h"
 #include "control/enrolment/revocation.h"
 
@@ -101,6 +102,7 @@ void AddRoleCommand(CLI::App& app, Role role, const std::string& description, St
     command->add_flag("--retry", *retries,
                       "Try a disk that does not open again, instead of exiting");
   command->callback([role, file, waits, retries, start = std::move(start), exit_code] {
+    WatchUpgradeHold(*file);
     do {
       *exit_code = LoadAndRun(role, *file, waits->count() > 0, start);
     } while (*exit_code != 0 && *retries && !ShutdownSignalledWithin(kRetryFailedRoleMs));

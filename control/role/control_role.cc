@@ -17,6 +17,7 @@
 #include "control/repair/jobs.h"
 #include "control/replication/jobs.h"
 #include "control/snapshots/jobs.h"
+#include "control/status/finalize_upgrade.h"
 #include "control/status/rebalancing.h"
 #include "control/transfer/jobs.h"
 
@@ -96,6 +97,7 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeReleaseAddressesJob());
   jobs.push_back(MakeRemoveMasterKeysJob());
   jobs.push_back(MakeBeginClusterJob(root_key, outside_kms, random));
+  if (replicas) jobs.push_back(MakeFinalizeUpgradeJob(replicas));
   if (replicas) jobs.push_back(MakePlaceGroupsJob(std::move(replicas)));
   return jobs;
 }

@@ -48,6 +48,7 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   CheckBucket();
   CheckZones();
   CheckLimits();
+  CheckUpgrade();
   AdviseOnFillingDisks();
   AdviseOnStorage();
   AdviseOnSharedDisks();

@@ -7,9 +7,11 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "common/upgrade_hold.h"
 
 namespace openefs::control {
 namespace {
@@ -82,6 +84,8 @@ Remedy RemedyInPod(const HelmRelease& release, const Remedy& on_host) {
   }
   if (on_host.command.empty()) return on_host;
   const auto is_it = [&](std::string_view name) { return on_host.command.starts_with(name); };
+  if (is_it("rm ") && absl::StrContains(on_host.command, kUpgradeHoldName))
+    return ChangeValues(release, "set holdUpgrade=false, unless you want to keep the way back");
   // The image has no shell that could give this command its keys.
   if (is_it("openefs cluster bucket set")) {
     return {GetValuesCommand(release),

@@ -23,6 +23,7 @@
 #include "common/return_if_error.h"
 #include "common/spare_copy.h"
 #include "common/this_build.h"
+#include "common/upgrade_hold.h"
 #include "datastore/node/recovery.h"
 
 namespace openefs::datastore {
@@ -318,6 +319,7 @@ pb::DataNodeStatus LocalDataNode::Status() {
   status.set_volume_id(volume_id_);
   status.set_az(options_.node.az);
   *status.mutable_build() = ThisBuild();
+  status.mutable_build()->set_upgrade_hold(FindUpgradeHold());
   status.set_fragments(totals.fragments);
   status.set_live_bytes(totals.live_bytes);
   status.set_dead_bytes(totals.size - std::min(totals.size, totals.live_bytes));

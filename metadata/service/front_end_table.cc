@@ -24,6 +24,7 @@ void FrontEndTable::Reset(int64_t now_ms) {
   MutexLock lock(mu_);
   reset_ms_ = now_ms;
   control_seen_ms_ = now_ms;
+  control_heard_ms_.clear();
   clients_wanted_until_ms_ = 0;
   front_ends_.clear();
   zone_heard_ms_.clear();
@@ -124,9 +125,10 @@ void FrontEndTable::RequestProbe(uint64_t id) {
   if (found != front_ends_.end()) found->second.wants_probe = true;
 }
 
-void FrontEndTable::NoteControlNode(int64_t now_ms) {
+void FrontEndTable::NoteControlNode(int64_t now_ms, uint32_t known_rules) {
   MutexLock lock(mu_);
   control_seen_ms_ = now_ms;
+  control_heard_ms_[std::min(known_rules, kKnownRules)] = now_ms;  // which bounds the map
 }
 
 pb::OperationResult FrontEndTable::List(int64_t now_ms, bool with_clients) {
@@ -138,6 +140,10 @@ pb::OperationResult FrontEndTable::List(int64_t now_ms, bool with_clients) {
   if (now_ms > control_seen_ms_) {
     result.mutable_front_ends()->set_control_silent_ms(now_ms - control_seen_ms_);
   }
+  std::erase_if(control_heard_ms_,
+                [now_ms](const auto& each) { return now_ms - each.second >= kControlHeardMs; });
+  if (now_ms - reset_ms_ >= kControlHeardMs && !control_heard_ms_.empty())
+    result.mutable_front_ends()->set_oldest_control_rules(control_heard_ms_.begin()->first);
   *result.mutable_front_ends()->add_limits() =
       LimitUseOf("front_ends", front_ends_.size(), kMaxFrontEnds);
   size_t clients = 0;

@@ -26,6 +26,8 @@ class FrontEndTable {
   // Other zones take the addresses of a zone that was silent for so long. By then the kernels there
   // have dropped them, so a front-end that returns announces them again.
   static constexpr int64_t kOrphanedMs = 5'500;
+  // Control nodes ask for job leases every ten seconds, so each is heard within this time.
+  static constexpr int64_t kControlHeardMs = 15'000;
   // Each of them has 25,000 connections: more than any cluster needs.
   static constexpr size_t kMaxFrontEnds = 1'000;
   // In one list of all front-ends. People see whether there are more by FrontEndLoad.connections.
@@ -41,8 +43,9 @@ class FrontEndTable {
   pb::OperationResult List(int64_t now_ms, bool with_clients = true);
   // The answer to this front-end's next heartbeat asks for an NFS probe. Unknown ids are ignored.
   void RequestProbe(uint64_t id);
-  // A control node has asked for a job lease. Lists report how long ago that was.
-  void NoteControlNode(int64_t now_ms);
+  // A control node has asked for a job lease. Lists report how long ago that was, and the oldest
+  // program among those that ask.
+  void NoteControlNode(int64_t now_ms, uint32_t known_rules);
 
  private:
   struct Entry {
@@ -66,6 +69,7 @@ class FrontEndTable {
   Mutex mu_;
   int64_t reset_ms_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t control_seen_ms_ ABSL_GUARDED_BY(mu_) = 0;
+  std::map<uint32_t, int64_t> control_heard_ms_ ABSL_GUARDED_BY(mu_);  // by known rules
   int64_t clients_wanted_until_ms_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<uint64_t, Entry> front_ends_ ABSL_GUARDED_BY(mu_);  // by id
   std::map<std::string, int64_t> zone_heard_ms_ ABSL_GUARDED_BY(mu_);

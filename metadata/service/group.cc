@@ -231,7 +231,7 @@ void Group::NotePacking(const pb::SegmentRequest& request) {
 
 void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
   if (request->operations_size() > 0 && request->operations(0).has_acquire_job_lease()) {
-    front_ends_.NoteControlNode(NowMs());
+    front_ends_.NoteControlNode(NowMs(), request->operations(0).acquire_job_lease().known_rules());
   }
   const bool lacks_room = parts_.node->LacksRoom(parts_.id);
   if (lacks_room && NowMs() < packing_until_ms_ && IsGrowthOfClient(*request)) {

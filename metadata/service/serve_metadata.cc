@@ -13,6 +13,7 @@
 #include "common/limit_use.h"
 #include "common/text.h"
 #include "common/this_build.h"
+#include "common/upgrade_hold.h"
 #include "common/violations.h"
 #include "metadata/client/file_bytes.h"
 #include "metadata/rules.h"
@@ -191,6 +192,7 @@ void ServeStatus(const MetadataService* service, RelayService* relay, const Link
   if (links != nullptr) FillCutOffNodes(status, *links, &answer);
   answer.set_max_rules(kNewestRules);
   *answer.mutable_build() = ThisBuild();
+  answer.mutable_build()->set_upgrade_hold(FindUpgradeHold());
   if (revocations != nullptr)
     answer.set_revoked_nodes(calls::FormatNodeNames(revocations->nodes()));
   for (const replication::GroupStatus& group : status.groups) {

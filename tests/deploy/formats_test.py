@@ -261,7 +261,7 @@ class Installed(package_test.HostsCase):
             for host in hosts:
                 self.replace(host, packed("deb"))
             self.await_versions(hosts[0], {own_version(): [3, 3, 3]})
-            self.assertIn("upgraded from 28", hosts[0].run("openefs", "cluster", "upgrade").stdout)
+            lab.wait_for(lambda: min(group.get("rules", 0) for group in self.status(hosts[0]).get("groups", [{}])) > 28, "the upgrade is finalized")
 
         # As after `apt autoremove` and a reboot.
         hosts[1].run("dpkg", "--purge", "--force-depends", *(name for name in needed if name.startswith(("librocksdb", "libgrpc"))))

@@ -132,6 +132,19 @@ class Cluster:
         assert newest >= max(FEATURE_VERSIONS.values()), newest
         return newest
 
+    @property
+    def hold(self):
+        """While this file exists, the cluster does not finalize an upgrade by itself."""
+        return self.directory / self.config_directory / "hold-upgrade"
+
+    def await_upgrade_finding(self, words):
+        def look():
+            return next((each for each in self.status().get("findings", []) if "is not finalized" in each["text"] and words in each["text"]), None)
+        return wait_for(look, "status says of the upgrade: " + words)
+
+    def await_finalized(self):
+        wait_for(lambda: self.rules() == {self.newest_rules()}, "the cluster finalizes the upgrade")
+
     def await_healthy(self):
         return wait_for(lambda: (status := self.status()).get("whole") and status, "the cluster is healthy")
 
@@ -279,10 +292,11 @@ class Cluster:
         (HERE / self.release / f"{name}.json").write_text(json.dumps(manifest, indent=1, sort_keys=True) + "\n")
 
     def unpack(self, name):
-        """Returns the manifest."""
+        """Returns the manifest. The upgrade is held."""
         subprocess.run(["tar", "--extract", "--no-same-owner", "--file", HERE / self.release / f"{name}.tar.xz"],
                        cwd=self.directory, check=True)
         self.move_configs(PLACEHOLDER, self.directory)
+        self.hold.touch()
         if self.release != FIRST:
             self.certify()
         return json.loads((HERE / self.release / f"{name}.json").read_text())

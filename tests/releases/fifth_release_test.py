@@ -12,12 +12,18 @@ import unittest
 
 import releases_test
 import settings
+import stored_fields
 from cold_bucket import ColdBucket
-from shared import FIFTH
+from shared import FIFTH, HERE, SOURCE
 
 
 class FifthRelease(releases_test.FourthRelease):
     release = FIFTH
+
+    def test_its_fields_keep_their_numbers_and_types(self):
+        recorded = set((HERE / self.release / "fields.txt").read_text().splitlines())
+        self.assertIn("InodeRecord 131 uint64", recorded)
+        self.assertEqual(recorded - stored_fields.fields(SOURCE), set())
 
     def check_refusals_before_upgrade(self, manifest):
         """It has these features."""

@@ -1,4 +1,5 @@
 #include "control/status/verdict.h"
+#include "control/status/upgrade_progress.h"
 
 #include <catch2/catch.hpp>
 #include <string>
@@ -161,6 +162,19 @@ struct Scene : Observation {
       for (int node = 2; node < 2 + count; ++node) leader.add_learners(node);
       *leader.mutable_standbys() = leader.learners();
     }
+    return *this;
+  }
+  // All nodes run a program with feature version 31, and the groups have 30.
+  Scene& InstallNewProgram() {
+    for (auto& [id, leader] : leaders) leader.set_rules(30);
+    for (auto& [id, node] : metadata_nodes) node.set_max_rules(31);
+    for (auto& [id, node] : data_nodes) node.mutable_build()->set_feature_version(31);
+    for (int id = 0; pb::FrontEnd & each : *front_ends.mutable_front_ends()) {
+      each.set_id(++id);
+      each.set_host(absl::StrCat("host", id));
+      each.set_known_rules(31);
+    }
+    front_ends.set_oldest_control_rules(31);
     return *this;
   }
   void MoveToOneHost() {
@@ -434,6 +448,84 @@ TEST_CASE("status: the verdict, the safety of data and the next command") {
     CHECK_THAT(verdict.next.command, Catch::Contains(each.next));
     CHECK(verdict.next.command.empty() == (*each.next == 0));
   }
+}
+
+struct UpgradeCase {
+  const char* says;
+  bool is_due;
+  const char* command;
+  void (*change)(Scene& s);
+};
+
+constexpr char kHold[] = "/etc/openefs/hold-upgrade";
+constexpr char kFinalize[] = "openefs cluster upgrade";
+constexpr char kRestart[] = "openefs cluster restart";
+constexpr UpgradeCase kUpgradeCases[] = {
+    {"in effect. The cluster runs", true, kFinalize, [](Scene&) {}},
+    {"the new program on metadata node 2.", false, kRestart,
+     [](Scene& s) { s.metadata_nodes[2].set_max_rules(30); }},
+    {"the new program on data node 3.", false, kRestart,
+     [](Scene& s) { s.data_nodes[3].clear_build(); }},
+    {"the new program on front-ends on host1.", false, kRestart,
+     [](Scene& s) { s.front_ends.mutable_front_ends(0)->clear_known_rules(); }},
+    {"the new program on a control node.", false, kRestart,
+     [](Scene& s) { s.front_ends.set_oldest_control_rules(0); }},
+    {"in effect. The cluster runs", false, kFinalize,
+     [](Scene& s) { s.front_ends.clear_oldest_control_rules(); }},
+    {"an answer from metadata node 3 and data node 3.", false, "", [](Scene& s) { s.StopHost(); }},
+    {"an answer from metadata node 4.", false, "", [](Scene& s) { s.leaders[1].add_learners(4); }},
+    {"an answer from a front-end.", false, "", [](Scene& s) { s.front_ends.clear_front_ends(); }},
+    {"an answer from data node 2.", false, "", [](Scene& s) { s.StopData(2); }},
+    {"in effect. The cluster runs", true, kFinalize, [](Scene& s) { s.StopData(2).Wait(); }},
+    {"the halted restart.", false, "", [](Scene& s) { s.halted_restart = "frontend on host2"; }},
+    {"hold-upgrade on 10.0.0.1, the way back", false, kFinalize,
+     [](Scene& s) { s.metadata_nodes[1].mutable_build()->set_upgrade_hold(kHold); }},
+    {"hold-upgrade on 10.0.0.2, the way back", false, kFinalize,
+     [](Scene& s) { s.data_nodes[2].mutable_build()->set_upgrade_hold(kHold); }},
+    {"hold-upgrade on 10.0.0.3, the way back", false, kFinalize,
+     [](Scene& s) {
+       s.front_ends.mutable_front_ends(2)->mutable_build()->set_upgrade_hold(kHold);
+     }},
+    {"in effect. The cluster runs", true, kFinalize,
+     [](Scene& s) {
+       s.metadata_nodes[1].mutable_build()->set_upgrade_hold(kHold);
+       s.leaders[0].set_rules(31);  // `cluster upgrade` was interrupted
+     }},
+    {"in effect. The cluster runs", true, kFinalize,
+     [](Scene& s) {
+       for (auto& [id, leader] : s.leaders) leader.set_rules(31);
+       s.leaders[2].set_rules(30);
+       s.leaders[2].set_time_ms(1);
+     }},
+};
+
+TEST_CASE("status: an unfinished upgrade is a problem, and says what it waits for") {
+  for (const UpgradeCase& each : kUpgradeCases) {
+    Scene scene;
+    each.change(scene.InstallNewProgram());
+    CAPTURE(&each - kUpgradeCases);
+    CHECK(ProgressOfUpgrade(scene).IsDue() == each.is_due);
+    const std::vector<HealthFinding> findings = JudgeCluster(scene).findings;
+    const auto found = std::ranges::find_if(findings, [](const HealthFinding& one) {
+      return one.text.starts_with("The upgrade from feature version 30 to 31 is not finalized");
+    });
+    REQUIRE(found != findings.end());
+    CHECK(found->health == Health::kDegraded);
+    CHECK_THAT(found->text, Catch::Contains(each.says) && Catch::Contains(kFinalize));
+    CHECK(found->remedy.command == each.command);
+  }
+}
+
+TEST_CASE("status: after an upgrade, only a forgotten hold is noted") {
+  Scene scene;
+  for (auto& [id, leader] : scene.InstallNewProgram().leaders) leader.set_rules(31);
+  for (const NodeId id : {1, 2, 3}) scene.leaders[2].add_voters(id);  // before its first entry
+  CHECK_FALSE(ProgressOfUpgrade(scene).IsUnfinished());
+  CHECK(JudgeCluster(scene).next.command.empty());
+  scene.metadata_nodes[1].mutable_build()->set_upgrade_hold(kHold);
+  CHECK(JudgeCluster(scene).next.command == absl::StrCat("rm ", kHold));
+  scene.release.emplace().has_block_volumes = true;
+  CHECK_THAT(JudgeCluster(scene).next.hint, Catch::Contains("set holdUpgrade=false"));
 }
 
 TEST_CASE("status: no restart is advised for the front-end of a zone that is cut off") {

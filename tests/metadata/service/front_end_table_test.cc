@@ -1,4 +1,5 @@
 #include "metadata/service/front_end_table.h"
+#include "metadata/contract/features.h"
 
 #include <catch2/catch.hpp>
 #include <string>
@@ -71,11 +72,29 @@ TEST_CASE("a list for status reports silent control nodes and asks for no client
   table.Reset(1'000);
   CHECK(table.List(3'000, false).front_ends().new_leader());
   CHECK(table.List(3'000, false).front_ends().control_silent_ms() == 2'000);
-  table.NoteControlNode(8'000);
+  table.NoteControlNode(8'000, kKnownRules);
   const pb::FrontEndsResult list = table.List(9'000, false).front_ends();
   CHECK(list.control_silent_ms() == 1'000);
   CHECK_FALSE(list.new_leader());
   CHECK_FALSE(list.want_clients());
+}
+
+TEST_CASE("a list names the oldest program of the control nodes, once all can have been heard") {
+  constexpr int64_t kHeardMs = FrontEndTable::kControlHeardMs;
+  FrontEndTable table;
+  const auto oldest = [&](int64_t now_ms) {
+    const pb::FrontEndsResult list = table.List(now_ms, false).front_ends();
+    return list.has_oldest_control_rules() ? int64_t{list.oldest_control_rules()} : -1;
+  };
+  table.Reset(0);
+  table.NoteControlNode(1'000, 0);  // an early release reports no version
+  table.NoteControlNode(2'000, kKnownRules - 1);
+  table.NoteControlNode(3'000, kKnownRules);
+  CHECK(oldest(kHeardMs - 1) == -1);
+  CHECK(oldest(kHeardMs) == 0);
+  CHECK(oldest(kHeardMs + 1'000) == kKnownRules - 1);
+  CHECK(oldest(kHeardMs + 2'000) == kKnownRules);
+  CHECK(oldest(kHeardMs + 3'000) == -1);
 }
 
 TEST_CASE("who is silent for a lease shares no more") {
