@@ -300,6 +300,8 @@ class FrontEndImpl final : public FrontEnd {
     AddLimits(self);
     self->mutable_build()->set_upgrade_hold(FindUpgradeHold());
     services()->name_clashes().Tell(self);
+    // A client that has something mounted renews its lease within this time.
+    program_->direct_mounts().Tell(clock_->MonotonicMs() - options_.lease_ms * 3 / 2, self);
     *self->mutable_probe() = probe_->Report();
     if (!with_clients) return;
     program_->clients().Tell(kMaxToldClients, self);

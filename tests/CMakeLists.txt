@@ -201,6 +201,8 @@ if(NOT OPENEFS_SANITIZE)
   openefs_cli_test(dev_test 600)
   system_test("cli: disaster recovery" ${waiting_slots} 600
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/directory_test.py $<TARGET_FILE:openefs> -v)
+  system_test("cli: default backups" ${waiting_slots} 600
+    ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/defaults_test.py $<TARGET_FILE:openefs> -v)
   system_test("cli: browsing backups" ${waiting_slots} 600
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/browse_test.py $<TARGET_FILE:openefs> -v)
   system_test("cli: cold data in SeaweedFS" ${waiting_slots} 900

@@ -5,6 +5,7 @@
 #include "absl/strings/escaping.h"
 #include "cli/connection/own_root_key.h"
 #include "common/return_if_error.h"
+#include "control/backup/default_backups.h"
 #include "control/backup_engine/store_admin.h"
 #include "control/object_store/descriptor.h"
 #include "metadata/secrets/root_key_claim.h"
@@ -19,6 +20,10 @@ absl::Status SetDevBackupStore(metadata::RecordStore& records, const SealingKey&
   const std::string suffix = ".backups/" + absl::BytesToHexString(cluster_id.substr(0, 8));
   const std::string path = base + suffix;
 
+  OPENEFS_RETURN_IF_ERROR(control::Decide(records, [&](control::Draft& draft) {
+    draft.PutText(control::kDevBackupStoreSuffix, suffix);
+    return draft.FindText(control::kDevBackupStoreSuffix) != suffix;
+  }));
   const absl::StatusOr<metadata::Record> current = records.Read(control::kCurrentBackupStore);
   if (!current.ok()) return current.status();
   if (current->revision != 0) {

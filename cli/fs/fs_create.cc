@@ -52,6 +52,7 @@ struct NewFsOptions : EfsOptions {
   std::string address_type;
   control::Restrictions restrictions;
   bool backup = false;
+  bool no_backup = false;
   FsSettings settings;
 };
 
@@ -72,7 +73,8 @@ json::object Request(const NewFsOptions& options, bool can_encrypt) {
   const std::string root_mode =
       options.root_mode.empty() && is_for_all ? "1777" : options.root_mode;
   if (!root_mode.empty()) tags.push_back({{"Key", control::kRootModeTag}, {"Value", root_mode}});
-  if (options.backup) request["Backup"] = true;
+  request["BackupByDefault"] = true;
+  if (options.backup || options.no_backup) request["Backup"] = options.backup;
   if (!tags.empty()) request["Tags"] = std::move(tags);
   if (!options.snapshot.empty()) request["SnapshotId"] = options.snapshot;
   if (options.source.empty() || options.no_encryption)  // a copy has its source's key
@@ -231,7 +233,11 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
       ->excludes("--no-mount-targets", "--allow");
   AddAddressTypeOption(*create, &options->address_type)->excludes("--no-mount-targets");
   create->add_flag("--backup", options->backup,
-                   "Back it up every day, as `openefs backup policy NAME on`");
+                   "Back it up every day, and fail without a backup store");
+  create
+      ->add_flag("--no-backup", options->no_backup,
+                 "Do not back it up (default: every day, once there is a backup store)")
+      ->excludes("--backup");
   CLI::Option* plain =
       create->add_flag("--no-encryption", options->no_encryption, "Disable encryption at rest");
   create

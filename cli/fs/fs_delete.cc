@@ -13,6 +13,7 @@
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/transfer/copy.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::cli {
 namespace {
@@ -61,7 +62,9 @@ absl::Status Delete(EfsCalls& calls, const DeleteFsOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(
       const auto copies,
       calls.records().List(control::RunningCopiesOf(calls.account(), *id), "", 1));
-  const bool deletable = record.ok() && !record->deletion_protection() && copies.records.empty();
+  OPENEFS_ASSIGN_OR_RETURN(const auto first, calls.records().Read(efs_keys::FirstFileSystem()));
+  const bool deletable =
+      record.ok() && !record->deletion_protection() && copies.records.empty() && first.value != *id;
   const bool interactive = ::isatty(STDIN_FILENO) && ::isatty(STDOUT_FILENO) && !options.json;
   if (deletable && interactive && !options.yes)
     OPENEFS_RETURN_IF_ERROR(ConfirmFsDeletion(calls, *id));
@@ -72,7 +75,9 @@ absl::Status Delete(EfsCalls& calls, const DeleteFsOptions& options) {
     }
     if (absl::Status deleted = DeleteMountTargets(calls, *id); !deleted.ok()) return deleted;
   }
-  const auto deleted = calls.Call("DeleteFileSystem", {{"FileSystemId", *id}});
+  boost::json::object request = {{"FileSystemId", *id}};
+  if (options.mounted) request["EvenIfMounted"] = true;
+  const auto deleted = calls.Call("DeleteFileSystem", request);
   if (!deleted.ok()) return deleted.status();
   if (!options.json) std::printf("%s is being deleted\n", id->c_str());
   return absl::OkStatus();
@@ -85,7 +90,7 @@ void AddFsDeleteCommand(CLI::App& fs, int* exit_code) {
   CLI::App* remove = fs.add_subcommand("delete", "Delete a file system and all its files");
   remove->add_option("file-system", options->file_system, "Id or name")->required();
   remove->add_flag("--mounted", options->mounted,
-                   "Also delete its mount targets, disconnecting their clients");
+                   "Also delete its mount targets, and disconnect all its clients");
   remove->add_flag("--yes", options->yes, "Do not ask for confirmation on a terminal");
   AddEfsOptions(*remove, options.get());
   remove->callback([options, exit_code] {

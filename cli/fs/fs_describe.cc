@@ -44,6 +44,13 @@ absl::StatusOr<std::string> DescribeKeyChange(EfsCalls& calls, const std::string
       change.done_ms() == 0 ? "in progress" : absl::StrCat("done ", TimeText(change.done_ms())));
 }
 
+std::string BackupPolicyText(const pb::EfsFileSystem& file_system) {
+  if (file_system.automatic_backups()) return "automatic backups are on";
+  if (file_system.backup_choice() == pb::EfsFileSystem::AWAITS_STORE)
+    return "automatic backups are off until you set a store: openefs backup set-store --help";
+  return absl::StrCat("automatic backups are off: openefs backup policy ", file_system.id(), " on");
+}
+
 absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
@@ -76,6 +83,8 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
              TextOf(file_system, "Tags"));
   SafePrintf("dns     %s.efs.%s.amazonaws.com\n", id->c_str(), calls.network().region);
   SafePrintf("access  %s\n", access);
+  OPENEFS_ASSIGN_OR_RETURN(const pb::EfsFileSystem record, calls.ReadFileSystem(*id));
+  SafePrintf("backup  %s\n", BackupPolicyText(record));
   if (file_system.contains("Copy")) SafePrintf("copy    %s\n", CopyText(file_system.at("Copy")));
   if (file_system.contains("DeletionProtection")) std::puts("deletion protection is on");
   if (file_system.contains("UserGroups")) {

@@ -167,7 +167,7 @@ constexpr HelpExample kHelpExamples[] = {
     {"backup undelete",
      "s3://backups/prod --as-of 2026-12-31T05:00:00Z --recovery-key recovery-key"},
     {"backup renew-locks", "s3://backups/prod"},
-    {"fs create", "web --allow 10.0.1.0/24 --root-squash --backup"},
+    {"fs create", "web --allow 10.0.1.0/24 --root-squash"},
     {"fs update", "web --allow 10.0.1.0/24,10.0.2.7 --read-only"},
     {"cluster add-subnet", "az-a=192.168.7.128/25 --replace"},
     {"notices", "test"},

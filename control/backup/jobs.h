@@ -15,6 +15,7 @@ struct BackupJobServices {
   uint64_t step_rows = 0;  // between checkpoints; 0: the engine's default
 };
 
+std::unique_ptr<Job> MakeEnableBackupsJob();
 std::unique_ptr<Job> MakeScheduleBackupsJob();
 std::unique_ptr<Job> MakeRunBackupsJob(BackupJobServices services);
 std::unique_ptr<Job> MakeRunRestoresJob(BackupJobServices services);

@@ -12,10 +12,13 @@
 #include "common/assign_or_return.h"
 #include "common/metrics/gauge_table.h"
 #include "common/return_if_error.h"
+#include "common/volume_tags.h"
+#include "control/backup/default_backups.h"
 #include "control/backup/jobs.h"
 #include "control/backup/plans.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
+#include "control/backup_engine/stores.h"
 #include "control/records/follow_records.h"
 #include "control/records/test_scale.h"
 #include "control/records/typed_records.h"
@@ -29,10 +32,26 @@ constexpr int64_t kBackupReportMs = 30'000;
 // A scheduled backup has this long to produce a good point.
 constexpr uint64_t kOverdueAfterMs = kBackupDayMs;
 constexpr uint64_t kUnverifiedAfterMs = 7 * kBackupDayMs;
+constexpr int kMostNamedUnplanned = 10;  // in one line of status
 
 void AddToFinding(pb::BackupReport::Finding& finding, const std::string& example) {
   if (finding.count() == 0) finding.set_example(example);
   finding.set_count(finding.count() + 1);
+}
+
+// A replica's source has the backups, and a deleted volume only holds its snapshots.
+void AddToUnplanned(pb::BackupReport& report, const pb::EfsFileSystem& file_system) {
+  if (file_system.replication_destination() || IsKeptForSnapshots(file_system)) return;
+  const bool is_declined = file_system.backup_choice() == pb::EfsFileSystem::DECLINED;
+  auto& unplanned = is_declined ? *report.mutable_declined() : *report.mutable_undecided();
+  unplanned.set_count(unplanned.count() + 1);
+  if (unplanned.first_size() == kMostNamedUnplanned) return;
+  auto& named = *unplanned.add_first();
+  named.set_account(file_system.account());
+  named.set_id(file_system.id());
+  for (const pb::EfsTag& tag : file_system.tags()) {
+    if (tag.key() == "Name") named.set_name(tag.value());
+  }
 }
 
 struct PlanWithSelections {
@@ -141,8 +160,12 @@ class ReportBackupsJob final : public Job {
                           std::map<std::string, uint64_t>& last_good_ms, uint64_t now_ms,
                           pb::BackupReport& report) {
     OPENEFS_ASSIGN_OR_RETURN(PlansByAccount plans, ReadPlansByAccount(records));
-    if (plans.empty() && last_good_ms.empty()) return absl::OkStatus();
+    OPENEFS_ASSIGN_OR_RETURN(const metadata::Record store, records.Read(kCurrentBackupStore));
+    if (plans.empty() && last_good_ms.empty() && store.revision == 0) return absl::OkStatus();
     OPENEFS_ASSIGN_OR_RETURN(const Network network, ReadNetwork(records));
+    Draft draft(records, /*again=*/false);
+    const bool enables_defaults = HasStoreForDefaults(draft);  // within seconds
+    OPENEFS_RETURN_IF_ERROR(draft.status());
     std::map<std::string, double> ages;
     const auto visit = [&](const pb::EfsFileSystem& file_system) {
       if (file_system.state() != pb::EFS_AVAILABLE) return absl::OkStatus();
@@ -154,6 +177,9 @@ class ReportBackupsJob final : public Job {
         due_ms = std::min(due_ms, plan.FirstRunMs(network.region, file_system, since_ms));
       if (good_ms != 0 || due_ms != UINT64_MAX)
         ages[file_system.id()] = static_cast<double>(now_ms - since_ms) / 1'000;
+      const bool is_pending =
+          enables_defaults && file_system.backup_choice() == pb::EfsFileSystem::AWAITS_STORE;
+      if (due_ms == UINT64_MAX && !is_pending) AddToUnplanned(report, file_system);
       if (due_ms < now_ms && now_ms - due_ms > kOverdueAfterMs)
         AddToFinding(*report.mutable_overdue(), LastGoodBackupText(file_system, good_ms));
       return absl::OkStatus();

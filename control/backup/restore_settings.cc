@@ -91,6 +91,7 @@ void RestoreFileSystemSettings(const pb::BackupManifest& manifest, const pb::Bac
   if (source.has_lifecycle()) *file_system.mutable_lifecycle() = source.lifecycle();
   *file_system.mutable_lifecycle_order() = source.lifecycle_order();
   file_system.set_automatic_backups(source.automatic_backups());
+  file_system.set_backup_choice(source.backup_choice());
   file_system.set_user_groups(source.user_groups());
   if (source.has_default_quotas() && job.restore().directory().empty())
     *file_system.mutable_default_quotas() = source.default_quotas();

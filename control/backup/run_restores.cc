@@ -14,6 +14,7 @@
 #include "common/return_if_error.h"
 #include "common/shards.h"
 #include "common/text.h"
+#include "control/backup/default_backups.h"
 #include "control/backup/job_records.h"
 #include "control/backup/plans.h"
 #include "control/backup/queue_runner.h"
@@ -164,6 +165,8 @@ absl::Status ConfigureRestoredFileSystem(ActiveBackupJob& job, const Repository&
           RestoreAccessRules(job.records(), draft, *manifest, record, *file_system));
       if (file_system->automatic_backups())
         EnsureAutomaticBackupPlan(draft, record.account(), job.NowMs());
+      if (file_system->backup_choice() == pb::EfsFileSystem::AWAITS_STORE)
+        BackUpByDefault(draft, job.NowMs(), *file_system);
       file_system->set_restoring(false);
       file_system->set_state(pb::EFS_AVAILABLE);
       SetRestoreFinished(record);

@@ -159,6 +159,7 @@ export class Api {
   #create = (path, name, token, members) =>
     this.#change('POST', path, {
       ...members,
+      BackupByDefault: true,
       CreationToken: token,
       Tags: name ? [{ Key: 'Name', Value: name }] : [],
     }).catch((error) => {
@@ -175,7 +176,10 @@ export class Api {
     this.#change('PUT', `${OWN}/file-systems/${id}/deletion-protection`, { DeletionProtection: on });
   putFileAudit = (id, members) => this.#change('PUT', `${OWN}/file-systems/${id}/file-audit`, members);
   fileEvents = (id, query) => this.#ask('GET', `${OWN}/file-systems/${id}/file-events`, query);
-  deleteFileSystem = (id) => this.#change('DELETE', `${EFS}/file-systems/${id}`);
+  deleteFileSystem = (id, evenIfMounted) =>
+    this.#change('DELETE', `${EFS}/file-systems/${id}`, '', {
+      query: evenIfMounted ? { EvenIfMounted: true } : {},
+    });
 
   mountTargets = async (id) => {
     const query = { FileSystemId: id, WithAccessPoints: true, WithEmptySourceGroups: true };

@@ -9,7 +9,7 @@ import { History } from './history.js';
 import { useLive } from './live.js';
 import { Locks } from './locks.js';
 import { MountTargets } from './mount_targets.js';
-import { Copyable, DialogButton, Field, FormDialog, LifeCycle, Problem, State } from './parts.js';
+import { Checkbox, Copyable, DialogButton, Field, FormDialog, LifeCycle, Problem, State } from './parts.js';
 import { Policy } from './policy.js';
 import { Quotas } from './quotas.js';
 import { Replication } from './replication.js';
@@ -25,32 +25,34 @@ const EVERY_MS = 5000;
 const CHANGING_MS = 500;
 const CLIENTS_MS = 2000;
 
-async function remove(api, id) {
+async function remove(api, id, evenIfMounted) {
   // If it was protected meanwhile, the refusal has to come before its mount targets are gone.
   const { DeletionProtection: isProtected } = await api.fileSystem(id);
   for (const target of isProtected ? [] : await api.mountTargets(id))
     await api.deleteMountTarget(target.MountTargetId);
-  await api.deleteFileSystem(id);
+  await api.deleteFileSystem(id, evenIfMounted);
   location.hash = '#/';
 }
 
 function DeleteDialog({ api, fileSystem, clients, close }) {
   const name = nameOf(fileSystem);
   const [typed, setTyped] = useState('');
+  const [disconnects, setDisconnects] = useState(false);
   const losers = clients?.length > 0 && several(clients.length, 'client');
   return html`
     <${FormDialog}
       title="Delete ${name}?"
       action="Delete for good"
       dangerous
-      ready=${typed.trim() === name}
-      submit=${() => remove(api, fileSystem.FileSystemId)}
+      ready=${typed.trim() === name && (disconnects || !losers)}
+      submit=${() => remove(api, fileSystem.FileSystemId, disconnects)}
       close=${close}
     >
       <p>
         All its files go, with its snapshots, addresses and access points. This can't be undone.
         ${' '}${losers && html`<strong>${losers} mounted it and will lose it.</strong>`}
       </p>
+      ${losers && html`<${Checkbox} label="Disconnect its clients" checked=${disconnects} change=${setDisconnects} />`}
       <${Field}
         label="Type ${name} to confirm"
         id="confirm"

@@ -27,6 +27,7 @@ absl::StatusOr<std::string> CreateFirst(const ApiServices& services) {
   ApiRequest request{services, {efs_keys::kUsualAccount, "admin", ""}, {}, {}, {}};
   request.body["CreationToken"] = efs_keys::kFirstFileSystemToken;  // so it is made only once
   request.body["Encrypted"] = services.root_key != nullptr;
+  request.body["BackupByDefault"] = true;
   const ApiResult result = create->run(request);
   if (const auto* reply = std::get_if<ApiReply>(&result)) {
     return std::string(reply->body->at("FileSystemId").as_string());

@@ -76,6 +76,7 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
     jobs.push_back(std::move(job));
   };
   const BackupJobServices backups{root_key, [keys](FileSystemId id) { return keys->Find(id); }};
+  jobs.push_back(MakeEnableBackupsJob());
   jobs.push_back(MakeScheduleBackupsJob());
   add_store_job(MakeRunBackupsJob(backups));
   add_store_job(MakeRunRestoresJob(backups));

@@ -1,12 +1,30 @@
+#include <string>
+#include <utility>
+
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "common/cold_bucket.h"
 #include "common/disk/physical_disks.h"
 #include "control/placement/pool_room.h"
 #include "control/status/disks.h"
 #include "control/status/health_checks.h"
 #include "control/status/phrases.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::control {
+namespace {
+
+std::string UnplannedText(const pb::BackupReport::Unplanned& unplanned) {
+  const auto describe = [](std::string* text, const auto& each) {
+    absl::StrAppend(text, each.id(), each.name().empty() ? "" : " (" + each.name() + ")");
+  };
+  const bool has_more = std::cmp_greater(unplanned.count(), unplanned.first_size());
+  return absl::StrCat(Counted(unplanned.count(), "file system"), ": ",
+                      absl::StrJoin(unplanned.first(), ", ", describe),
+                      has_more ? " and others." : ".");
+}
+
+}  // namespace
 
 // Mostly advice, because a tenant can make a backup fail. Backups have alerts of their own.
 void HealthChecks::CheckBackups() {
@@ -66,6 +84,21 @@ void HealthChecks::CheckBackups() {
        {"openefs backup list", "the next backup stores the damaged data again"});
   note("backups/unverified", "A week has passed without verification of", "recovery point",
        backups.report.unverified(), {"openefs backup stores", "check that each is reachable"});
+}
+
+void HealthChecks::CheckUnplannedBackups() {
+  if (seen_.backups.lacks_store) return;  // which has its own advice
+  const pb::BackupReport& report = seen_.backups.report;
+  if (!report.undecided().first().empty()) {
+    const auto& first = report.undecided().first(0);
+    const std::string account =
+        first.account() == efs_keys::kUsualAccount ? "" : " --account " + first.account();
+    Advise("No backups are scheduled for " + UnplannedText(report.undecided()),
+           {absl::StrCat("openefs backup policy ", first.id(), " on", account),
+            "and likewise for the others; `off` for one that needs none"});
+  }
+  if (report.declined().count() > 0)
+    Advise("Backups were turned off for " + UnplannedText(report.declined()));
 }
 
 // Several hosts need a directory that they share, and volumes of different hosts cannot be

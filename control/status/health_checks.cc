@@ -55,6 +55,7 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   AdviseOnMirror();
   CheckBackups();
   CheckBackupDisk();
+  CheckUnplannedBackups();
   CheckHomeDirectories();
   CheckOpenFileSystems();
   return std::move(findings_);

@@ -17,12 +17,16 @@ pb::FileSystem OldestFileSystem(const pb::ClusterState& cluster) {
   return oldest == all.end() ? pb::FileSystem() : *oldest;
 }
 
+// The metadata service derives a name from the id. The API draws one before there is an id.
+bool HasLegacyName(FileSystemId id, const std::string& name) {
+  return name.starts_with(absl::StrFormat("fs-%016x", id));
+}
+
 std::map<FileSystemId, std::string> LegacyPaths(const pb::ClusterState& cluster) {
   const pb::FileSystem oldest = OldestFileSystem(cluster);
   std::map<FileSystemId, std::string> paths;
   for (const pb::FileSystem& fs : cluster.file_systems()) {
-    // The metadata service derives a name from the id. The API draws one before there is an id.
-    const bool is_legacy = fs.name().starts_with(absl::StrFormat("fs-%016x", fs.fs_id()));
+    const bool is_legacy = HasLegacyName(fs.fs_id(), fs.name());
     if (is_legacy && fs.groups(0) == oldest.groups(0)) paths[fs.fs_id()] = fs.name();
   }
   if (!paths.empty()) paths[oldest.fs_id()] = oldest.name();

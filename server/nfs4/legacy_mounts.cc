@@ -80,6 +80,7 @@ std::shared_ptr<const Export> LegacyMounts::Find(FileSystemId file_system) {
   if (!latest->may_mount) return latest;
   if (!entry.traffic.has_value()) {
     entry.traffic.emplace(flows_->Join(latest->flow), latest->flow, arrival_->peer, connection_);
+    on_mount_(file_system);
   }
   entry.traffic->flow().Update(latest->flow);
   return latest;

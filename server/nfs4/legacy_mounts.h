@@ -2,9 +2,11 @@
 // session of "/". Each COMPOUND runs in one export, which its first file decides.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "server/nfs4/compound_context.h"
 #include "server/nfs4/compound_decoder.h"
@@ -18,10 +20,16 @@ namespace openefs::nfs4 {
 // Belongs to one connection, and is used on its thread.
 class LegacyMounts {
  public:
-  // All arguments outlive it.
+  // All pointers outlive it. `on_mount` hears each file system that the connection reaches.
   LegacyMounts(const ExportSource* exports, const Arrival* arrival, MountLog* log,
-               traffic::FlowTable* flows, rpc::ConnectionState* connection)
-      : exports_(exports), arrival_(arrival), log_(log), flows_(flows), connection_(connection) {}
+               traffic::FlowTable* flows, rpc::ConnectionState* connection,
+               std::function<void(FileSystemId)> on_mount)
+      : exports_(exports),
+        arrival_(arrival),
+        log_(log),
+        flows_(flows),
+        connection_(connection),
+        on_mount_(std::move(on_mount)) {}
 
   // If the COMPOUND looks such a name up in "/", or begins with a handle from below one, `context`
   // gets that file system's export and throttle.
@@ -46,6 +54,7 @@ class LegacyMounts {
   MountLog* const log_;
   traffic::FlowTable* const flows_;
   rpc::ConnectionState* const connection_;
+  const std::function<void(FileSystemId)> on_mount_;
   std::map<FileSystemId, Entry> entries_;  // at most one for each legacy path
 };
 

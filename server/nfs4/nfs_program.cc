@@ -21,14 +21,18 @@ namespace {
 // any more, or another export.
 class Mount final : public rpc::ConnectionState {
  public:
-  Mount(const ExportSource* exports, MountLog* log, ClientList* clients, traffic::FlowTable* flows,
-        Arrival arrival)
+  Mount(const ExportSource* exports, MountLog* log, ClientList* clients, DirectMounts* direct,
+        traffic::FlowTable* flows, Arrival arrival)
       : exports_(exports),
         log_(log),
         clients_(clients),
+        direct_(direct),
         flows_(flows),
         arrival_(std::move(arrival)) {}
-  ~Mount() override { clients_->Remove(this); }
+  ~Mount() override {
+    clients_->Remove(this);
+    direct_->Remove(&last_request_ms_);
+  }
 
   // Changed only before its first request.
   Arrival* arrival() { return &arrival_; }
@@ -45,6 +49,8 @@ class Mount final : public rpc::ConnectionState {
 
   // Whether the request is among the connection's first.
   bool CountRequest() { return ++requests_ <= metadata::kResentRequests; }
+
+  void NoteRequest(int64_t now_ms) { last_request_ms_.store(now_ms, std::memory_order_relaxed); }
 
   void End() override {
     ConnectionState::End();
@@ -98,8 +104,12 @@ class Mount final : public rpc::ConnectionState {
     if (latest->data_status != before) log_->KeyChanged(arrival_, *latest);
     exported_ = std::move(latest);
     clients_->Put(this, arrival_, *exported_);
-    if (exported_->may_mount) JoinFlow(exported_->flow);
+    if (!exported_->may_mount) return;
+    JoinFlow(exported_->flow);
+    if (exported_->mount_target.empty()) NoteDirectMount(exported_->fs_id());
   }
+
+  void NoteDirectMount(FileSystemId file_system) { direct_->Add(&last_request_ms_, file_system); }
 
   void JoinFlow(const traffic::FlowSettings& settings) {
     if (!traffic_.has_value())
@@ -115,10 +125,13 @@ class Mount final : public rpc::ConnectionState {
   const ExportSource* const exports_;
   MountLog* const log_;
   ClientList* const clients_;
+  DirectMounts* const direct_;
   traffic::FlowTable* const flows_;
   std::optional<traffic::Connection> traffic_;
   Arrival arrival_;
-  LegacyMounts legacy_mounts_{exports_, &arrival_, log_, flows_, this};
+  LegacyMounts legacy_mounts_{
+      exports_, &arrival_, log_, flows_, this, [this](FileSystemId id) { NoteDirectMount(id); }};
+  DirectMounts::LastRequestMs last_request_ms_ = INT64_MIN;
   uint64_t version_ = 0;  // of the source, before it was asked last; 0: never
   std::shared_ptr<const Export> exported_;
   uint64_t tunnel_client_ = 0;
@@ -148,7 +161,8 @@ std::unique_ptr<rpc::ConnectionState> NfsProgram::Accept(const std::string& addr
   Arrival arrival{.address = address, .peer = peer};
   const absl::Status accepted = exports_->Accept(arrival);
   if (accepted.ok()) {
-    return std::make_unique<Mount>(exports_, &log_, &clients_, &flows_, std::move(arrival));
+    return std::make_unique<Mount>(exports_, &log_, &clients_, &direct_mounts_, &flows_,
+                                   std::move(arrival));
   }
   log_.TurnedAway(arrival, accepted);
   return nullptr;
@@ -186,6 +200,7 @@ boost::asio::awaitable<rpc::Results> NfsProgram::Run(rpc::Call call) {
                         mount->legacy_mounts(),    mount->tunnel_client()};
   compound.may_be_resent = mount->CountRequest();
   const int64_t began_ns = services_->clock().MonotonicNs();
+  mount->NoteRequest(began_ns / 1'000'000);
   CompoundAnswer answer = co_await RunCompound(*services_, std::move(compound));
   if (answer.undecided) co_return rpc::Results{.undecided = true};
   if (answer.reply == nullptr) co_return rpc::Results{rpc::AcceptStatus::kGarbageArguments};

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "server/nfs4/client_list.h"
+#include "server/nfs4/direct_mounts.h"
 #include "server/nfs4/efs_proxy_program.h"
 #include "server/nfs4/export_source.h"
 #include "server/nfs4/mount_log.h"
@@ -37,6 +38,7 @@ class NfsProgram final : public rpc::Program {
   boost::asio::awaitable<rpc::Results> Run(rpc::Call call) override;
 
   const ClientList& clients() const { return clients_; }
+  const DirectMounts& direct_mounts() const { return direct_mounts_; }
   traffic::FlowTable& flows() { return flows_; }
 
  private:
@@ -44,6 +46,7 @@ class NfsProgram final : public rpc::Program {
   ExportSource* const exports_;
   MountLog log_;
   ClientList clients_;
+  DirectMounts direct_mounts_;
   traffic::FlowTable flows_;
   EfsProxyProgram efs_proxy_;
 };

@@ -465,6 +465,7 @@ class ConsoleTest(unittest.TestCase):
         self.press("Delete", "dialog")
         self.see("None. An access point")
 
+        self.assertIn("off until you set a store", self.dev.run("fs", "describe", "photos").stdout)
         self.press("Delete", ".title")
         self.type("photo")
         self.assertFalse(self.browser.find_element(By.CSS_SELECTOR, "dialog [type=submit]").is_enabled())

@@ -44,10 +44,12 @@ def ports_of_relay():
     return {int(row[1][-4:], 16) for row in rows if int(row[2][-4:], 16) == 2050 and row[3] == "01"}
 
 
-class TunnelTest(unittest.TestCase):
+class TunnelCase(unittest.TestCase):
+    options = ()
+
     @classmethod
     def setUpClass(cls):
-        cls.dev = dev.Dev("--tunnel-port", "2050")
+        cls.dev = dev.Dev("--tunnel-port", "2050", *cls.options)
         cls.addClassCleanup(cls.dev.stop)
         cls.efs = cls.dev.client("efs")
         cls.addClassCleanup(cls.efs.close)
@@ -100,6 +102,68 @@ class TunnelTest(unittest.TestCase):
         self.assertEqual((mounted.returncode, len(mounted.stderr.splitlines())), (1, 1), mounted.stderr)
         self.assertIn(reason, mounted.stderr)
 
+
+class DeletionTest(TunnelCase):
+    options = "--lease-seconds", "5"
+
+    def create(self, *options):
+        return self.dev.run("fs", "create", "--quiet", *options).stdout.strip()
+
+    def assert_in_use(self, file_system):
+        """Returns the command that the refusal names."""
+        self.assertRaisesRegex(self.efs.exceptions.FileSystemInUse, "is mounted", self.efs.delete_file_system, FileSystemId=file_system)
+        refused = self.dev.run("fs", "delete", file_system, "--yes")
+        self.assertEqual(refused.returncode, 1)
+        return re.search(r"is mounted.*`openefs (.*)`", refused.stderr)[1].split()
+
+    def test_a_mounted_file_system_is_deleted_only_after_its_unmount(self):
+        for options in [], ["--max-io", "--shards", "4"]:
+            volume = self.create("--no-mount-targets", *options)
+            with Kernel(self.entrance(volume)) as client:
+                self.assertEqual(client.write(b"file", b"data"), nfs.OK)
+                self.assert_in_use(volume)
+                self.assertEqual(client.read(b"file", 4), b"data")
+                client.must(nfs.u32(44) + client.session)  # DESTROY_SESSION
+                client.must(nfs.u32(57) + client.client[:8])  # DESTROY_CLIENTID
+            self.efs.delete_file_system(FileSystemId=volume)
+
+    def test_a_client_of_nfs_4_0_counts(self):
+        volume = self.create("--no-mount-targets")
+        client = Kernel.__new__(Kernel)
+        client.entrance, client.minor_version = self.entrance(volume), 0
+        with client:
+            callback = nfs.u32(0) + nfs.opaque(b"tcp") + nfs.opaque(b"0.0.0.0.0.0") + nfs.u32(0)
+            made = client.must(nfs.u32(35) + bytes(8) + nfs.opaque(b"host") + callback)  # SETCLIENTID
+            client.must(nfs.u32(36) + made[8:24])  # SETCLIENTID_CONFIRM
+            self.assert_in_use(volume)
+
+    def test_a_dead_client_counts_until_its_lease_expires(self):
+        volume, other = self.create("--no-mount-targets"), self.create("--no-mount-targets")
+        with Kernel(self.entrance(other)):
+            self.dev.run(*self.assert_in_use(other)).check_returncode()
+        with Kernel(self.entrance(volume)) as client:  # whose connection stays open
+            self.assertEqual(client.write(b"file", b"data"), nfs.OK)
+            self.assert_in_use(volume)
+            dev.wait(lambda: self.dev.run("fs", "delete", volume).returncode == 0)
+
+    def test_deleting_the_mount_targets_ends_only_their_mounts(self):
+        """As `terraform destroy` does, which repeats no refused deletion."""
+        for has_tunnel in False, True:
+            file_system = self.create()
+            targets = self.efs.describe_mount_targets(FileSystemId=file_system)["MountTargets"]
+            with nfs.Client(targets[0]["IpAddress"], self.dev.nfs_port) as client, contextlib.ExitStack() as tunnels:
+                self.assertEqual(client.write(b"file", b"data"), nfs.OK)
+                if has_tunnel:
+                    tunnels.enter_context(Kernel(self.entrance(file_system)))
+                for target in targets:
+                    self.efs.delete_mount_target(MountTargetId=target["MountTargetId"])
+                if has_tunnel:
+                    self.assertRaises(self.efs.exceptions.FileSystemInUse, self.efs.delete_file_system, FileSystemId=file_system)
+                else:
+                    self.efs.delete_file_system(FileSystemId=file_system)
+
+
+class TunnelTest(TunnelCase):
     def test_a_session_outlives_the_relay_and_ends_with_its_key(self):
         entrance = self.entrance(self.id + ":/")
         self.assertEqual(self.entrance(self.id), entrance)

@@ -203,6 +203,10 @@ class Controller(unittest.TestCase):
         self.assertLessEqual({("team", "web"), ("cost", "7"), ("openefs:csi-claim", "data"), ("openefs:csi-namespace", "shop"),
                               ("openefs:quota-files", "100")}, {(tag["Key"], tag["Value"]) for tag in described["Tags"]})
 
+    def test_volumes_are_backed_up_by_default(self):
+        for name, parameters, says in ("usual", {}, "off until you set a store"), ("scratch", {"backups": "false"}, "are off: "):
+            self.assertIn(says, self.command("fs", "describe", self.csi.create(name, **parameters).volume_id))
+
     def test_a_new_cluster_finds_a_claim_in_the_backups(self):
         volume = self.csi.create("saved", **driver.claim_parameters("shop", "saved")).volume_id
         self.command("backup", "create", volume)

@@ -250,6 +250,8 @@ class Node(unittest.TestCase):
     def test_a_mounted_volume_outlives_its_claim_its_last_snapshot_and_the_nodes_key(self):
         volume = self.csi.create("borrowed", **driver.claim_parameters("shop", "borrowed"))
         pod = self.use(volume)
+        code, why = self.csi.refusal("DeleteVolume", volume_id=volume.volume_id)
+        self.assertEqual((code, "is mounted" in why), (Code.FAILED_PRECONDITION, True), why)
         snapshot = self.csi.snapshot("last", volume.volume_id).snapshot_id
         self.csi.call("DeleteVolume", volume_id=volume.volume_id)
         self.csi.call("DeleteSnapshot", snapshot_id=snapshot)

@@ -108,11 +108,13 @@ class Release(unittest.TestCase):
     def check_upgrade(self, mounts):
         cluster, rules = self.cluster, FEATURE_VERSIONS[self.release]
         self.assertEqual(cluster.rules(), {rules})
-        commands = [finding["command"] for finding in cluster.await_healthy()["findings"]]
-        self.assertEqual("openefs cluster upgrade" in commands, rules == 1)
+        finding = cluster.await_upgrade_finding(f"in effect. Because of {cluster.hold} on ")
+        self.assertEqual((finding["verdict"], finding["command"]), ("degraded", "openefs cluster upgrade"))
         self.add_files(mounts, "before")
+        self.assertEqual(cluster.rules(), {rules})
         cluster.admin("cluster", "upgrade")
         self.assertEqual(cluster.rules(), {cluster.newest_rules()})
+        cluster.hold.unlink()
         self.assert_no_alarm(*cluster.nodes)
         cluster.kill("frontend-1")  # and its cache of file data
         cluster.start("frontend-1")
@@ -212,6 +214,8 @@ class FirstRelease(Release):
         self.assertEqual(status_of(client.mkdir, roots[0], "new"), ROFS)
         self.assertEqual(client.owner_of(client.mkdir(client.lookup(roots[1], "logged"), "new")), "65534")
         self.assertEqual(client.owner_of(client.mkdir(roots[3], "new")), "0")
+        self.assertRaisesRegex(efs.exceptions.FileSystemInUse, "is mounted", efs.delete_file_system, FileSystemId=ids[4])
+        client.disconnect()
         efs.delete_file_system(FileSystemId=ids[4])
         wait_for(lambda: status_of(client.mount, ids[4]) == NOENT, "a deleted file system is gone")
 
@@ -455,6 +459,18 @@ class FourthReleaseOnOneHost(Release):
         leases.check_all_is_gone()
         self.check_files(mounts)
         host.admin("fsck", "--data")
+        self.assert_no_alarm(*host.nodes)
+
+    def test_it_finalizes_the_upgrade_by_itself(self):
+        host, manifest = self.cluster, self.unpack()
+        host.hold.unlink()
+        host.set_clock(manifest["killed_at"] - time.time())
+        host.start(*(node for node in host.nodes if node != "frontend-1"))
+        host.await_upgrade_finding("It waits for an answer from a front-end.")
+        host.start("frontend-1")
+        host.await_finalized()
+        self.assertNotIn("upgrade", str(host.await_healthy()["findings"]))
+        self.check_files(manifest["mounts"])
         self.assert_no_alarm(*host.nodes)
 
     def count_nameless(self, mounts, leases):

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
-#include "control/backup/plans.h"
+#include "control/backup/default_backups.h"
 #include "control/backup/recovery_points.h"
 #include "control/backup_engine/stores.h"
 
@@ -14,11 +14,16 @@ bool HasBackupStore(const Call& call) {
   return !call.records.FindText(kCurrentBackupStore).empty();
 }
 
-std::optional<ApiError> EnableAutomaticBackups(const Call& call, pb::EfsFileSystem* file_system) {
+std::optional<ApiError> ChooseBackups(const Call& call, bool wanted,
+                                      pb::EfsFileSystem* file_system) {
+  if (!wanted) {
+    file_system->set_automatic_backups(false);
+    file_system->set_backup_choice(pb::EfsFileSystem::DECLINED);
+    return std::nullopt;
+  }
   if (!HasBackupStore(call))
     return BadRequest(absl::StrCat("Backups cannot be enabled. ", kNoBackupStore));
-  EnsureAutomaticBackupPlan(call.records, file_system->account(), call.services.clock.WallMs());
-  file_system->set_automatic_backups(true);
+  TurnOnBackups(call.records, call.services.clock.WallMs(), *file_system);
   return std::nullopt;
 }
 

@@ -10,8 +10,9 @@ namespace openefs::control::efs {
 
 bool HasBackupStore(const Call& call);
 
-// BadRequest: the cluster has no backup store.
-std::optional<ApiError> EnableAutomaticBackups(const Call& call, pb::EfsFileSystem* file_system);
+// The owner's own choice. BadRequest: they are wanted, but the cluster has no backup store.
+std::optional<ApiError> ChooseBackups(const Call& call, bool wanted,
+                                      pb::EfsFileSystem* file_system);
 
 ApiReply BackupPolicyReply(const pb::EfsFileSystem& file_system);
 

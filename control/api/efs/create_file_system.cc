@@ -16,6 +16,7 @@
 #include "control/api/efs/resources.h"
 #include "control/api/efs/tags.h"
 #include "control/api/efs/throughput.h"
+#include "control/backup/default_backups.h"
 #include "control/groups/group_choice.h"
 #include "control/placement/placement_plan.h"
 #include "control/provisioning/root_mode.h"
@@ -29,12 +30,16 @@
 namespace openefs::control::efs {
 namespace {
 
-// As in EFS, One Zone file systems are backed up by default.
+// As in EFS, only One Zone file systems are backed up by default. Our own clients ask for that
+// default for all.
 std::optional<ApiError> SetBackupPolicy(const Call& call, pb::EfsFileSystem* file_system) {
-  const bool enabled = call.input.Has("Backup")
-                           ? call.input.Flag("Backup")
-                           : !file_system->zone().empty() && HasBackupStore(call);
-  return enabled ? EnableAutomaticBackups(call, file_system) : std::nullopt;
+  if (file_system->replication_destination()) return std::nullopt;  // its source has the backups
+  if (call.input.Has("Backup")) return ChooseBackups(call, call.input.Flag("Backup"), file_system);
+  if (!file_system->zone().empty() && HasBackupStore(call))
+    return ChooseBackups(call, true, file_system);
+  if (call.input.Flag("BackupByDefault"))
+    BackUpByDefault(call.records, file_system->created_ms(), *file_system);
+  return std::nullopt;
 }
 
 ApiError UnsupportedZone(const std::string& zone, absl::string_view why) {

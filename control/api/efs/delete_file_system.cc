@@ -1,7 +1,13 @@
+#include "control/api/efs/delete_file_system.h"
+
+#include <optional>
+
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/actions.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
+#include "control/holders/mounts.h"
+#include "control/resources/metadata_error.h"
 #include "control/transfer/copy.h"
 #include "proto/efs_keys.h"
 
@@ -16,10 +22,29 @@ std::string FindRunningCopy(const Call& call, const pb::EfsFileSystem& source) {
   return page.records.empty() ? "" : page.records.front().key.substr(prefix.size());
 }
 
+// EFS has a mount target behind every mount. Here tunnels and the hosts' own addresses need none.
+std::optional<ApiError> RefuseIfMounted(const Call& call, const pb::EfsFileSystem& file_system,
+                                        const char* code) {
+  if (call.input.Flag("EvenIfMounted")) return std::nullopt;
+  const absl::StatusOr<bool> is_mounted = IsMounted(
+      call.services.metadata, file_system, static_cast<uint64_t>(call.services.clock.WallMs()));
+  if (!is_mounted.ok()) return ErrorOf(is_mounted.status());
+  if (!*is_mounted) return std::nullopt;
+  return ApiError{409,
+                  code,
+                  absl::StrCat("File system '", file_system.id(),
+                               "' is mounted. Unmount it first; a dead client counts until its "
+                               "lease has expired. Or disconnect its clients: `openefs fs delete ",
+                               file_system.id(), " --mounted`."),
+                  {}};
+}
+
 }  // namespace
 
+ApiResult DeleteFileSystem(const Call& call) { return DeleteOrRefuse(call, "FileSystemInUse"); }
+
 // A background job removes its files, and then the records.
-ApiResult DeleteFileSystem(const Call& call) {
+ApiResult DeleteOrRefuse(const Call& call, const char* code_if_mounted) {
   const std::string id = call.input.Text("FileSystemId");
   auto file_system = FindFileSystem(call, id);
   if (!file_system && call.records.again()) return Reply(204);
@@ -59,6 +84,7 @@ ApiResult DeleteFileSystem(const Call& call) {
                                  "it at their own addresses."),
                     {}};
   }
+  if (auto error = RefuseIfMounted(call, *file_system, code_if_mounted)) return *error;
   file_system->set_state(pb::EFS_DELETING);
   Store(call, *file_system);
   return Reply(204);

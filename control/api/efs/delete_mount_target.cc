@@ -23,6 +23,7 @@ ApiResult DeleteMountTarget(const Call& call) {
   }
   if (auto file_system = FindFileSystem(call, mount_target->file_system())) {
     file_system->set_mount_targets(file_system->mount_targets() - 1);
+    file_system->set_mount_target_deleted_ms(static_cast<uint64_t>(call.services.clock.WallMs()));
     Store(call, *file_system);
   }
   if (mount_target->access_point().empty()) return Reply(204);

@@ -15,10 +15,7 @@ ApiResult PutBackupPolicy(const Call& call) {
     return BadRequest("BackupPolicy.Status must be ENABLED or DISABLED.");
   }
   if (file_system->state() != pb::EFS_AVAILABLE) return NotAvailable(*file_system);
-  file_system->set_automatic_backups(false);
-  if (status == "ENABLED") {
-    if (auto error = EnableAutomaticBackups(call, &*file_system)) return *error;
-  }
+  if (auto error = ChooseBackups(call, status == "ENABLED", &*file_system)) return *error;
   Store(call, *file_system);
   return BackupPolicyReply(*file_system);
 }

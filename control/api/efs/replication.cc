@@ -77,8 +77,7 @@ std::optional<ApiError> CreateDestination(const Call& call, const Input& asked,
       {"CreationToken", kReplicaTokenPrefix + call.fresh_id},
       {"Encrypted", call.services.root_key != nullptr || !asked.Text("KmsKeyId").empty()},
       {"KmsKeyId", asked.Text("KmsKeyId")},
-      {"AvailabilityZoneName", asked.Text("AvailabilityZoneName")},
-      {"Backup", false}};
+      {"AvailabilityZoneName", asked.Text("AvailabilityZoneName")}};
   if (shards != 0) {
     members["PerformanceMode"] = "maxIO";
     members["Tags"].emplace_array().push_back(

@@ -121,6 +121,8 @@ inline constexpr Shape kShapes[] = {
     Flag("SnapshotDirectory"),
     Text("SnapshotId", 1, 255),
     Text("ToSnapshotId", 1, 255),
+    Flag("EvenIfMounted"),
+    Flag("BackupByDefault"),
     Flag("WithAccessPoints"),
     Flag("WithEmptySourceGroups"),
     Text("ClientAddress", 1, 64),

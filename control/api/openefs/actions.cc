@@ -58,7 +58,7 @@ constexpr char kSnapshotPolicy[] = "FileSystemId! Schedules SnapshotDirectory";
 constexpr char kSnapshotHold[] = "FileSystemId! SnapshotId! Holder!";
 constexpr char kNewCopy[] =
     "FileSystemId! CreationToken! SnapshotId Encrypted KmsKeyId ThroughputMode "
-    "ProvisionedThroughputInMibps AvailabilityZoneName Backup Tags";
+    "ProvisionedThroughputInMibps AvailabilityZoneName Backup BackupByDefault Tags";
 constexpr char kToSource[] = "PeerRequest! FileSystemId!";
 constexpr char kToDestination[] = "PeerRequest! FileSystemId AvailabilityZoneName KmsKeyId";
 

@@ -247,7 +247,8 @@ TEST_CASE("a change goes ahead where the leader has no audit log", "[api][audit]
   Dispatcher dispatcher(
       {api.records, api.network, api.limits, api.clock, api.services.random, leader}, EfsActions(),
       nullptr);
-  HttpRequest request = ParseRequest("DELETE /2015-02-01/file-systems/" + api.fs + " HTTP/1.1\n");
+  HttpRequest request =  // this leader could not list clients either
+      ParseRequest("DELETE /2015-02-01/file-systems/" + api.fs + "?EvenIfMounted=true HTTP/1.1\n");
   SignRequest(request, AuditedApi::KeyOf("ANN"), "secret", api.clock.WallMs() / 1'000);
   CHECK(dispatcher.Handle(request).status == 204);
   CHECK_THAT(SearchAuditLog(leader, {}).status().ToString(), Catch::Contains("cluster upgrade"));
