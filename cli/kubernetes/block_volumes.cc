@@ -13,11 +13,15 @@
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
+#include "common/stop_signal.h"
 
 namespace openefs::cli {
 namespace {
 
 constexpr size_t kMostPodsOnVolumes = 3;
+// Two minutes for Kubernetes to release the pods of a StatefulSet, within Helm's default timeout.
+constexpr int kOrphanPolls = 240;
+constexpr int64_t kOrphanPollMs = 500;
 
 // Of a quantity as the API server prints it. 0: it is none.
 double BytesOfQuantity(absl::string_view text) {
@@ -190,6 +194,31 @@ absl::Status ProvideBlockVolumes(KubernetesClient& api, const std::string& name,
     }
   }
   return absl::OkStatus();
+}
+
+absl::Status FreeClaimTemplates(KubernetesClient& api, const std::string& name,
+                                const BlockVolumeOptions& wanted) {
+  const std::string path =
+      absl::StrCat("/apis/apps/v1/namespaces/", api.own_namespace(), "/statefulsets/", name);
+  const auto differs = [&](const boost::json::value& claim) {
+    const auto size = wanted.template_sizes.find(TextAt(claim, "/metadata/name"));
+    return size != wanted.template_sizes.end() &&
+           (IsSmaller(size->second, RequestOf(claim)) || IsSmaller(RequestOf(claim), size->second));
+  };
+  for (int poll = 0; poll < kOrphanPolls; ++poll) {
+    const absl::StatusOr<boost::json::value> present = api.Get(path);
+    if (!present.ok())
+      return absl::IsNotFound(present.status()) ? absl::OkStatus() : present.status();
+    if (TextAt(*present, "/metadata/deletionTimestamp").empty()) {
+      if (std::ranges::none_of(ItemsAt(*present, "/spec/volumeClaimTemplates"), differs))
+        return absl::OkStatus();
+      OPENEFS_RETURN_IF_ERROR(api.Delete(path + "?propagationPolicy=Orphan"));
+      SafePrintf("the StatefulSet %s is replaced for its new sizes; its pods keep running\n", name);
+    }
+    StopSignal().Sleep(kOrphanPollMs);
+  }
+  return absl::UnavailableError(
+      absl::StrCat("the StatefulSet ", name, " is still being deleted: repeat the upgrade"));
 }
 
 absl::Status EnlargeClaim(KubernetesClient& api, const std::string& claim,

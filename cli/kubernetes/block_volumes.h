@@ -1,5 +1,5 @@
-// The claims `state` and `data` of each pod, for volumes that follow the pod to any node. The sizes
-// in a StatefulSet's templates cannot change, so the claims are created and enlarged here.
+// The claims `state` and `data` of each pod, for volumes that follow the pod to any node. A
+// StatefulSet neither enlarges its claims nor adopts retained volumes, so that is done here.
 #pragma once
 
 #include <boost/json/value.hpp>
@@ -17,6 +17,7 @@ struct BlockVolumeOptions {
   std::string state_size;  // quantities of Kubernetes, such as 20Gi
   std::string data_size;
   bool keeps_larger = false;  // a claim that is larger than that is no error
+  std::map<std::string, std::string> template_sizes = {};  // by name, as the chart will set them
 };
 
 // What a release has, by the names of the claims.
@@ -37,6 +38,11 @@ absl::Status CheckBlockVolumes(const std::string& name, const BlockVolumeOptions
 // Gives each pod claims of the wanted sizes. A deleted claim gets its retained volume again.
 absl::Status ProvideBlockVolumes(KubernetesClient& api, const std::string& name,
                                  const BlockVolumeOptions& wanted, const BlockVolumes& present);
+
+// A lost claim returns with the size of its template, which cannot change. So a StatefulSet with
+// other sizes is deleted without its pods. Helm creates it again, and it adopts them as they run.
+absl::Status FreeClaimTemplates(KubernetesClient& api, const std::string& name,
+                                const BlockVolumeOptions& wanted);
 
 // For a claim that the StatefulSet has made from its template. A larger one stays as it is.
 absl::Status EnlargeClaim(KubernetesClient& api, const std::string& claim, const std::string& size);

@@ -19,6 +19,7 @@
 #include "cli/input/command.h"
 #include "cli/kubernetes/cluster_record.h"
 #include "cli/kubernetes/driver_keys.h"
+#include "cli/kubernetes/key_copy.h"
 #include "cli/kubernetes/pod_backups.h"
 #include "cli/kubernetes/pod_bucket.h"
 #include "cli/kubernetes/pod_disks.h"
@@ -27,6 +28,9 @@
 #include "cli/kubernetes/pod_values.h"
 #include "cli/output/report.h"
 #include "common/assign_or_return.h"
+#include "common/crypto/root_key.h"
+#include "common/files.h"
+#include "common/helm_release.h"
 #include "common/log.h"
 #include "common/metrics/metrics_server.h"
 #include "common/metrics/readiness.h"
@@ -86,6 +90,7 @@ class PodAgent {
   // A pod that was ready stays so when another one fails: the budget counts that one.
   void Round(control::ClusterObserver& observer) {
     const bool was_ready = Readiness().ok();
+    KeepRootKey();
     absl::Status status = TendPod();
     const bool is_judged = !was_ready || has_disk_down_;
     if (is_judged && status.ok())
@@ -123,6 +128,18 @@ class PodAgent {
       recorded_disks_ = disks;
   }
 
+  // The operator rotates the key in its Secret, without Helm.
+  void KeepRootKey() {
+    const std::string text = ReadSmallFile(speaker_.root_key_file).value_or("");
+    if (api_ == nullptr || text == kept_root_key_ || !ParseRootKey(text).ok()) return;
+    const KeyCopy copy(api_.get(), StatefulSetOf(options_.pod),
+                       ReadPodSetting("key-copy-namespace"));
+    const absl::Status kept = copy.Keep(kRootKeyName, text);
+    if (kept.ok()) kept_root_key_ = text;
+    if (std::exchange(logged_copy_, kept) != kept && !kept.ok())
+      Log(LogLevel::kWarning, "cli.key_not_copied", {{"why", std::string(kept.message())}});
+  }
+
   // The metadata node of the pod that founds the cluster is the only one that does not join.
   absl::Status SetUp() {
     OPENEFS_ASSIGN_OR_RETURN(const std::vector<HostRole> roles, ReadPodRoles());
@@ -154,6 +171,8 @@ class PodAgent {
   const std::unique_ptr<KubernetesClient> api_ = ConnectAgentToKubernetes();
   std::optional<std::set<std::string>> recorded_disks_;
   absl::Status logged_;
+  std::string kept_root_key_;
+  absl::Status logged_copy_;
 
   std::atomic<bool> cluster_serves_ = false;
   mutable Mutex mu_;

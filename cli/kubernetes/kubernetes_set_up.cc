@@ -44,8 +44,9 @@ absl::Status ProvideKeysAndRecord(KubernetesClient& api, const SetUpOptions& opt
   SecretOptions secrets = options.secrets;
   // The volumes of an earlier installation may name a backup store.
   if (has_volumes && before.cluster_id.empty()) secrets.generates_recovery_key = false;
-  OPENEFS_ASSIGN_OR_RETURN(const SealingKey root_key,
-                           ProvideSecrets(api, secrets, has_volumes || !before.cluster_id.empty()));
+  OPENEFS_ASSIGN_OR_RETURN(
+      const SealingKey root_key,
+      ProvideSecrets(api, options.name, secrets, has_volumes || !before.cluster_id.empty()));
   // The driver's pods cannot start without the authority, which follows from the root key.
   OPENEFS_ASSIGN_OR_RETURN(const tls::Credential authority, tls::AuthorityOf(root_key));
   const auto with_authority = [&](ClusterRecord& record) {
@@ -129,7 +130,8 @@ absl::Status SetUpOnVolumes(KubernetesClient& api, const SetUpOptions& options,
   OPENEFS_RETURN_IF_ERROR(
       ProvideKeysAndRecord(api, options, before, present.MayHoldData(), record_pods));
   OPENEFS_RETURN_IF_ERROR(ProvideVolumeClass(api, storage_class));
-  return ProvideBlockVolumes(api, name, options.volumes, present);
+  OPENEFS_RETURN_IF_ERROR(ProvideBlockVolumes(api, name, options.volumes, present));
+  return FreeClaimTemplates(api, name, options.volumes);
 }
 
 absl::Status SetUpRelease(const SetUpOptions& options) {
@@ -147,6 +149,8 @@ void AddSecretOptions(CLI::App& set_up, SecretOptions* options) {
   set_up.add_option("--root-key-secret", options->root_key, "Secret of the root key")->required();
   set_up.add_flag("--generate-root-key", options->generates_root_key,
                   "Create that Secret for a new cluster");
+  set_up.add_option("--key-copy-namespace", options->copy_namespace,
+                    "Namespace for a copy of the root key and the recovery key");
   set_up.add_option("--access-key-secret", options->access_keys,
                     "Secret to create with an access key; repeat for each");
   set_up.add_option("--recovery-key-secret", options->recovery_key,
@@ -174,6 +178,8 @@ void AddKubernetesSetUpCommand(CLI::App& kubernetes, int* exit_code) {
   set_up->add_option("--storage-class", volumes.storage_class, "Use block volumes of this class")
       ->needs(set_up->add_option("--state-size", volumes.state_size, "Of each metadata volume"))
       ->needs(set_up->add_option("--data-size", volumes.data_size, "Of each data volume"));
+  set_up->add_option("--template-size", volumes.template_sizes,
+                     "Name and size of a claim template in the chart; repeat for each");
   set_up->add_flag("--keep-larger", volumes.keeps_larger,
                    "Accept block volumes that are larger than these sizes");
   set_up->add_option("--pods", volumes.pods, "Number of pods on block volumes")

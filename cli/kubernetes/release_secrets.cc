@@ -2,6 +2,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "cli/kubernetes/key_copy.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/crypto/root_key.h"
@@ -43,22 +44,29 @@ absl::StatusOr<std::string> ProvideSecret(KubernetesClient& api, const std::stri
   return absl::InvalidArgumentError(absl::StrCat("the Secret ", name, " has no key ", key));
 }
 
-absl::Status ProvideRecoveryKey(KubernetesClient& api, const SecretOptions& options) {
+absl::Status ProvideRecoveryKey(KubernetesClient& api, const KeyCopy& copy,
+                                const SecretOptions& options, bool has_data) {
   if (options.recovery_key.empty()) return absl::OkStatus();
-  return ProvideSecret(api, options.recovery_key, "recovery-key",
-                       options.generates_recovery_key ? RandomKeyText() : "",
-                       "the recovery key, and a new key would not open the backups")
-      .status();
+  OPENEFS_ASSIGN_OR_RETURN(std::string fresh, copy.Find(kRecoveryKeyName));
+  if (fresh.empty() || !has_data) fresh = options.generates_recovery_key ? RandomKeyText() : "";
+  OPENEFS_ASSIGN_OR_RETURN(
+      const std::string text,
+      ProvideSecret(api, options.recovery_key, kRecoveryKeyName, fresh,
+                    "the recovery key, and a new key would not open the backups"));
+  return copy.Keep(kRecoveryKeyName, text);
 }
 
 }  // namespace
 
-absl::StatusOr<SealingKey> ProvideSecrets(KubernetesClient& api, const SecretOptions& options,
-                                          bool has_data) {
+absl::StatusOr<SealingKey> ProvideSecrets(KubernetesClient& api, const std::string& name,
+                                          const SecretOptions& options, bool has_data) {
+  const KeyCopy copy(&api, name, options.copy_namespace);
+  OPENEFS_ASSIGN_OR_RETURN(const std::string kept, copy.Find(kRootKeyName));
+  const std::string fresh_root_key = has_data ? kept : RandomKeyText();
   OPENEFS_ASSIGN_OR_RETURN(
       const std::string text,
-      ProvideSecret(api, options.root_key, "root-key",
-                    options.generates_root_key && !has_data ? RandomKeyText() : "",
+      ProvideSecret(api, options.root_key, kRootKeyName,
+                    options.generates_root_key ? fresh_root_key : "",
                     has_data ? "the root key, and a new key would not open the disks of the "
                                "earlier installation"
                              : "the root key"));
@@ -67,11 +75,12 @@ absl::StatusOr<SealingKey> ProvideSecrets(KubernetesClient& api, const SecretOpt
     return absl::InvalidArgumentError(absl::StrCat("root-key in the Secret ", options.root_key,
                                                    ": ", root_key.status().message()));
   }
+  OPENEFS_RETURN_IF_ERROR(copy.Keep(kRootKeyName, text));
   for (const std::string& secret : options.bucket_keys) {
     OPENEFS_RETURN_IF_ERROR(
         ProvideSecret(api, secret, "credentials", "", "the bucket's keys").status());
   }
-  OPENEFS_RETURN_IF_ERROR(ProvideRecoveryKey(api, options));
+  OPENEFS_RETURN_IF_ERROR(ProvideRecoveryKey(api, copy, options, has_data));
   for (const std::string& secret : options.access_keys) {
     const std::string fresh =
         absl::StrCat("[default]\naws_access_key_id = ", control::RandomAccessKeyId(),

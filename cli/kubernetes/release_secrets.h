@@ -18,11 +18,13 @@ struct SecretOptions {
   std::string recovery_key;
   bool generates_recovery_key = false;
   std::vector<std::string> bucket_keys;  // for backups and for cold data
+  std::string copy_namespace;            // of the root key and the recovery key; empty: no copy
 };
 
-// Creates those that are missing, and returns the root key. No root key is made if the release
-// `has_data`. FAILED_PRECONDITION: the operator must create a Secret.
-absl::StatusOr<SealingKey> ProvideSecrets(KubernetesClient& api, const SecretOptions& options,
-                                          bool has_data);
+// Creates those that are missing, and returns the root key. If the release `has_data`, its keys
+// come from their copy, and no root key is made. `name` is that of the StatefulSet.
+// FAILED_PRECONDITION: the operator must create a Secret.
+absl::StatusOr<SealingKey> ProvideSecrets(KubernetesClient& api, const std::string& name,
+                                          const SecretOptions& options, bool has_data);
 
 }  // namespace openefs::cli

@@ -4,6 +4,7 @@
 usage: chart_test.py OPENEFS_BINARY
 """
 
+import copy
 import json
 import pathlib
 import re
@@ -31,13 +32,13 @@ EXTERNAL = {"external": {"api": ["https://10.0.1.11:2999"], "frontEnds": ["az-a=
 
 
 def helm(*words, values):
-    return subprocess.run([HELM, *words, CHART, "--namespace", "storage", "--values", "-"], input=json.dumps(values),
+    return subprocess.run([HELM, *words, CHART, "--namespace", "storage", "--values", "-"], input=json.dumps({"nodesArePermanent": True} | values),
                           capture_output=True, text=True)
 
 
 class Rendered:
-    def __init__(self, values):
-        done = helm("template", "openefs", values=values)
+    def __init__(self, values, *options):
+        done = helm("template", *options, "openefs", values=values)
         assert done.returncode == 0, done.stderr
         self.text = done.stdout
         self.objects = {(each["kind"], each["metadata"]["name"]): each for each in yaml.load_all(self.text, yaml.CSafeLoader) if each}
@@ -65,6 +66,29 @@ class ChartTest(unittest.TestCase):
             done = helm("lint", "--strict", values=values)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
+    def test_an_installation_must_choose_where_the_data_lives(self):
+        for values in [], ["--set", "nodes[0].name=node-a,disks={/mnt/disk1}"]:
+            done = subprocess.run([HELM, "template", "openefs", CHART, *values], capture_output=True, text=True)
+            self.assertNotEqual(done.returncode, 0)
+            choices = [re.findall(r"--set [\w.]+=\w+", sentence) for sentence in done.stderr.split(". ") if "--set" in sentence]
+            self.assertEqual(len(choices), 2, done.stderr)
+            for choice in choices:
+                subprocess.run([HELM, "template", "openefs", CHART, *" ".join(choice).replace("CLASS", "block").split()],
+                               stdout=subprocess.DEVNULL, check=True)
+
+    def test_the_keys_have_a_copy_outside_the_namespace(self):
+        for root_key, namespaces in ({}, {"kube-system"}), ({"copyNamespace": None}, {"kube-system"}), ({"copyNamespace": ""}, set()):
+            rendered = Rendered({"rootKey": root_key})
+            job, = rendered.pods["openefs-set-up"]["containers"]
+            self.assertEqual({word.split("=")[1] for word in job["args"] if word.startswith("--key-copy-namespace=")}, namespaces)
+            self.assertEqual({each["metadata"].get("namespace", "storage") for each in rendered.objects.values()} - {"storage"}, namespaces)
+
+    def test_an_upgrade_is_held_and_released_without_a_restart(self):
+        held = Rendered({"holdUpgrade": True})
+        self.assertEqual(["hold-upgrade" in each.objects["ConfigMap", "openefs-settings"]["data"] for each in (self.default, held)], [False, True])
+        self.assertEqual(held.objects["StatefulSet", "openefs"], self.default.objects["StatefulSet", "openefs"])
+        self.assertIn("openefs/metadata", held.mounting("settings"))
+
     def test_it_has_the_version_of_the_program(self):
         version = subprocess.run([OPENEFS, "--version"], capture_output=True, text=True).stdout.split()[1]
         chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
@@ -81,7 +105,9 @@ class ChartTest(unittest.TestCase):
 
     def test_block_volumes_grow_without_a_restart_and_use_nothing_of_the_node(self):
         small = Rendered({"volumes": {"storageClass": "block", "data": "1Gi"}})
-        before, after = (each.objects["StatefulSet", "openefs"]["spec"] for each in (small, self.volumes))
+        before, after = (copy.deepcopy(each.objects["StatefulSet", "openefs"]["spec"]) for each in (small, self.volumes))
+        sizes = [[each["spec"]["resources"]["requests"].pop("storage") for each in spec["volumeClaimTemplates"]] for spec in (before, after)]
+        self.assertEqual(sizes, [["20Gi", "1Gi"], ["20Gi", "200Gi"]])  # with which a lost claim returns
         self.assertEqual(before | {"replicas": 3}, after)
         self.assertEqual(["PodDisruptionBudget" in each.kinds for each in (small, self.volumes)], [False, True])
         self.assertEqual({name for name, pod in self.volumes.pods.items() if "hostPath" in json.dumps(pod)}, {"openefs-csi-node"})
@@ -116,7 +142,7 @@ class ChartTest(unittest.TestCase):
             (parent / "charts/openefs").symlink_to(CHART)
             (parent / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": [
                 {"name": "openefs", "version": "*", "alias": "storage", "condition": "storage.enabled"}]}))
-            done = subprocess.run([HELM, "template", "shop", parent, "--set", "storage.enabled=true"], capture_output=True, text=True)
+            done = subprocess.run([HELM, "template", "shop", parent, "--set", "storage.enabled=true,storage.nodesArePermanent=true"], capture_output=True, text=True)
         self.assertIn("name: shop-openefs-0", done.stdout, done.stderr)
 
     def test_only_gke_gets_a_quota_for_the_priority_classes(self):
@@ -190,7 +216,11 @@ class ChartTest(unittest.TestCase):
             for rule in role.get("rules", []):
                 self.assertNotIn("*", rule["verbs"] + rule["resources"], name)
                 if "secrets" in rule["resources"]:
-                    self.assertEqual((kind, name), ("Role", "openefs-set-up"))
+                    self.assertEqual(kind, "Role")
+                    if name == "openefs.storage-storage":
+                        self.assertEqual((rule["verbs"], rule["resourceNames"]), (["patch"], ["openefs-keys.storage"]))
+                    else:
+                        self.assertIn(name, ("openefs-set-up", "openefs.storage-set-up"))
                     self.assertTrue(rule["verbs"] == ["create"] or rule["resourceNames"])
 
     def test_the_policies_are_those_of_the_manual(self):
@@ -224,7 +254,7 @@ class ChartTest(unittest.TestCase):
         for release in releases:
             with self.subTest(release=release.name):
                 self.assertEqual(set((release / "chart-keys.txt").read_text().splitlines()) - accepted, set())
-                self.assertIn(("StatefulSet", "openefs"), Rendered(yaml.safe_load((release / "chart-values.yaml").read_text())).objects)
+                self.assertIn(("StatefulSet", "openefs"), Rendered(yaml.safe_load((release / "chart-values.yaml").read_text()), "--is-upgrade").objects)
 
     def test_a_wrong_value_is_named(self):
         for values, message in [

@@ -9,7 +9,7 @@ import unittest
 
 import boto3
 
-from control_plane import HUB, KUBE, ROOT, api, checked, run, wait_for
+from control_plane import HUB, KUBE, ROOT, api, checked, find, run, wait_for
 from manual_case import UPGRADE, WORKERS, ManualCase, client
 from simulated_volumes import DRIVER, directory_of
 from terminal import Terminal, blocks_of
@@ -194,6 +194,35 @@ class OnePod(VolumeCase):
         self.await_healthy()
         self.start_writer()
 
+    def test_a_lost_claim_returns_with_its_size(self):
+        self.install_on_volumes(1)
+        pod = self.nodes.pod("openefs-0")
+        self.paste("A volume or disk is full", names={"1Ti": "3Gi"})
+        self.await_healthy()
+        self.assertIs(self.nodes.pod("openefs-0"), pod)
+        self.nodes.cut_power("openefs-0")  # so that no pod enlarges the claim
+        lost = self.claim("data-openefs-0")["metadata"]["uid"]
+        self.lose_a_volume("data", "openefs-0")
+        path = f"{self.release.path}/persistentvolumeclaims/data-openefs-0"
+        claim = wait_for(lambda: (now := find(path)) and now["metadata"]["uid"] != lost and now, "the claim returns")
+        self.assertEqual(claim["spec"]["resources"]["requests"]["storage"], "3Gi")
+        self.nodes.restore_power("openefs-0")
+
+    def test_the_keys_outlive_the_namespace(self):
+        def copy():
+            return api("GET", "/api/v1/namespaces/kube-system/secrets/openefs-keys.openefs")["data"]
+        self.install_on_volumes(1)
+        self.await_healthy()
+        cluster, first = self.release.record()["cluster-id"], copy()["root-key"]
+        rotated = self.release.secret("root-key", "root-key") + "ab" * 32 + "\n"
+        api("PATCH", f"{self.release.path}/secrets/openefs-root-key", {"stringData": {"root-key": rotated}})
+        wait_for(lambda: copy()["root-key"] != first, "the copy follows a rotation")
+        self.assertIn(first, copy().values())
+        self.terminal.type("kubectl delete namespace openefs")
+        self.install_on_volumes(1)
+        self.await_healthy()
+        self.assertEqual((self.release.secret("root-key", "root-key"), self.release.record()["cluster-id"]), (rotated, cluster))
+
     def test_values_that_do_not_fit_the_cloud(self):
         for name, provisioner, reason in ("fixed", DRIVER, "lacks allowVolumeExpansion"), ("lvm", "topolvm.io", "tied to their nodes"):
             api("POST", "/apis/storage.k8s.io/v1/storageclasses", {"metadata": {"name": name}, "provisioner": provisioner})
@@ -221,6 +250,7 @@ class OnePod(VolumeCase):
         self.paste("Saving the root key")
         self.stop_writer()
         self.terminal.type("helm uninstall openefs -n openefs; kubectl delete namespace openefs")
+        self.release.delete_key_copy()
         self.paste("Reinstalling")
         self.terminal.type("kubectl -n openefs create secret generic openefs-bucket-key --from-file credentials")
         self.paste("On block volumes", names={"200Gi": "2Gi --set backups.store=s3://backups/prod2"}, check=False)
@@ -249,6 +279,7 @@ class OnePod(VolumeCase):
         self.start_writer()
         self.set_backups_up(self.names)
         self.blocks = self.writer()["blocks"]
+        wait_for(lambda: "are on" in self.openefs("backup policy pvc-1"), "the volume has daily backups")
         self.paste("Backups", 1, self.names)
 
     def restore(self, stores={}):

@@ -95,7 +95,7 @@ class Release:
     """The release `openefs` in a namespace."""
 
     def __init__(self, namespace, **values):
-        self.namespace, self.values = namespace, values
+        self.namespace, self.values = namespace, {"nodesArePermanent": True} | values
         self.path = f"/api/v1/namespaces/{namespace}"
 
     def helm(self, *words, check=True, **options):
@@ -109,6 +109,9 @@ class Release:
         if done.returncode == 0:
             self.values |= values
         return done
+
+    def delete_key_copy(self):
+        kubectl("-n", "kube-system", "delete", "secret", f"openefs-keys.{self.namespace}", "--ignore-not-found")
 
     def uninstall(self):
         self.helm("uninstall", "openefs")

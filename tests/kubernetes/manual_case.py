@@ -69,6 +69,7 @@ class ManualCase(unittest.TestCase):
         kubectl("-n", "openefs", "delete", "pods", "--all", "--force")
         kubectl("delete", "namespace", "openefs", "shop", "--ignore-not-found")
         kubectl("delete", "persistentvolumes", "--all")
+        self.release.delete_key_copy()
         kubectl("delete", "storageclass", "openefs-volumes.openefs", "--ignore-not-found")
         for mounted in re.findall(rf"^{KUBE}/(?:volumes|nodes)/.*", run("findmnt", "-rno", "TARGET").stdout, re.M):
             run("umount", "--lazy", mounted)
@@ -204,6 +205,13 @@ class ManualCase(unittest.TestCase):
         if self.pods == 1:
             self.await_mirror()
         self.terminal.type("helm uninstall openefs -n openefs; kubectl delete namespace openefs")
+        install()
+        self.assertEqual(self.release.secret("root-key", "root-key"), key)
+        self.await_healthy()
+        checked("a reinstallation finds the copy of the root key")
+
+        self.terminal.type("helm uninstall openefs -n openefs; kubectl delete namespace openefs")
+        self.release.delete_key_copy()
         with self.assertRaisesRegex(AssertionError, "INSTALLATION FAILED"):
             install()
         self.assertIn("a new key would not open the disks", self.nodes.pod("openefs-set-up").log("set-up"))

@@ -164,7 +164,8 @@ class OnePod(DiskCase):
 
     def test_values(self):
         kms = {"kms": {"endpoint": "https://127.0.0.1:1", "region": "us-east-1", "key": "alias/files"}}
-        notes = self.install_on_disks(nodes=[], nodesArePermanent=False, csi={"staticFileSystems": ["fs-01"]})
+        self.install_on_disks(nodes=[], csi={"staticFileSystems": ["fs-01"]})
+        notes = self.terminal.type(UPGRADE + "--reuse-values --set nodesArePermanent=false").stdout  # as releases that 0.3.0 installed
         self.assertIn("DELETES\nALL COPIES", notes)
         self.await_status("which deletes all copies")
         self.start_writer()

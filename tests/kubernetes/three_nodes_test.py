@@ -235,6 +235,7 @@ class ThreeZones(ChartCase):
         root_key = self.release.secret("root-key", "root-key")
         self.release.uninstall()
         api("DELETE", f"{self.release.path}/secrets/openefs-root-key")
+        self.release.delete_key_copy()
         self.assert_refused("a new key would not open the disks")
         api("DELETE", self.release.path)
         wait_for(lambda: not find(self.release.path), "the namespace is gone")

@@ -5,7 +5,7 @@ import os
 import sys
 import unittest
 
-from control_plane import KUBE, ROOT, run
+from control_plane import KUBE, ROOT, run, wait_for
 from manual_case import UPGRADE, ManualCase, cloud
 from simulated_nodes import unpack_image
 
@@ -34,19 +34,24 @@ class Upgrade(ManualCase):
         self.paste("On the nodes' own disks", names={"localhost/": "released/", "deploy/helm/openefs": self.chart})
         self.start_writer()
 
+    def upgrade_with_hold(self):
+        notes = self.paste("Drains and upgrades", 1, {"--reset-then-reuse-values": "--reset-then-reuse-values --set holdUpgrade=true"})
+        wait_for(lambda: "in effect. Because of the chart's value `holdUpgrade`" in str(self.status()), "only the hold is left")
+        self.check_writer("upgraded, and held")
+        return notes
+
     def finalize(self):
+        wait_for(lambda: {group.get("rules", 0) > 29 for group in self.status().get("groups", [])} == {True}, "the upgrade is finalized")
         self.await_status("which deletes all copies")
-        self.assertIn("30", self.paste("Drains and upgrades", 2))
         self.check("the upgrade is finalized")
 
     def test_three_pods(self):
         self.install_release()
-        self.assertIn("nodesArePermanent", self.paste("Drains and upgrades", 1))
-        self.check("upgraded")
+        self.assertIn("nodesArePermanent", self.upgrade_with_hold())
         self.terminal.type("helm rollback openefs -n openefs --wait")
         self.check("rolled back")
-        self.paste("Drains and upgrades", 1)
-        self.check("upgraded again")
+        self.upgrade_with_hold()
+        self.paste("Drains and upgrades", 2)
         self.finalize()
 
     def test_one_pod(self):

@@ -17,7 +17,7 @@ volumes:
   data: ""          # of each pod, such as 200Gi; can grow
   state: 20Gi       # of each pod, for metadata and new small files; can grow
 
-# Without volumes.storageClass, the data is in directories of the nodes. Confirm that they are never replaced.
+# Or keep the data in directories of the nodes, which must then never be replaced. An installation needs one of the two.
 nodesArePermanent: false
 # The nodes that store data: none for a single pod on any node, or one, or three to nine in three zones. Add new ones at
 # the end. `zone` defaults to the node's label topology.kubernetes.io/zone, or else to its name.
@@ -37,6 +37,11 @@ stopMetadataOf: ""
 rootKey:
   secretName: ""  # with the key `root-key`; default: NAME-root-key
   generate: true  # if that Secret is missing at the first installation
+  # Keeps a copy of the root key and the recovery key, which outlives the release's namespace. "": no copy.
+  copyNamespace: kube-system
+
+# Keep the way back to the previous image: an upgrade then waits for `openefs cluster upgrade`.
+holdUpgrade: false
 
 backups:
   store: ""       # for new backups: s3://BUCKET[/PREFIX], or a shared directory of extraVolumeMounts

@@ -87,6 +87,29 @@ have, so templates must not rely on their defaults in values.yaml.
 {{ .Values.rootKey.secretName | default (print (include "openefs.name" .) "-root-key") }}
 {{- end }}
 
+{{/* Empty: the keys have no copy. */}}
+{{- define "openefs.keyCopyNamespace" -}}
+{{ dig "copyNamespace" "kube-system" .Values.rootKey }}
+{{- end }}
+
+{{- define "openefs.keyCopySecret" -}}
+{{ include "openefs.name" . }}-keys.{{ .Release.Namespace }}
+{{- end }}
+
+{{/*
+The sizes of the claim templates, by name. Other sizes make the set-up job replace the StatefulSet. The job of release
+0.3.0 cannot do that for a rollback, so they stay as they are while the image changes or an upgrade is held.
+*/}}
+{{- define "openefs.templateSizes" -}}
+{{- $sizes := pick .Values.volumes "state" "data" }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "openefs.name" .) }}
+{{- if or $.Values.holdUpgrade (ne (first .spec.template.spec.containers).image (include "openefs.image" $ | fromYaml).image) }}
+{{- range .spec.volumeClaimTemplates }}{{ $_ := set $sizes .metadata.name .spec.resources.requests.storage }}{{ end }}
+{{- end }}
+{{- end }}
+{{- toJson $sizes }}
+{{- end }}
+
 {{/* Takes (list $ "controller") or (list $ "node"). */}}
 {{- define "openefs.csiSecret" -}}
 {{ (get (first .).Values.csi (last .)).secretName | default (print (include "openefs.name" (first .)) "-csi-" (last .)) }}
@@ -148,8 +171,8 @@ securityContext:
 {{- end }}
 
 {{/*
-A service account with its rights. Takes a dict: root, component, rules (in the namespace) and clusterRules as YAML,
-and annotations.
+A service account with its rights. Takes a dict: root, component, rules (in the namespace), clusterRules and keyRules
+(in the namespace of the keys' copy) as YAML, and annotations.
 */}}
 {{- define "openefs.account" -}}
 {{- $account := print (include "openefs.name" .root) "-" .component }}
@@ -160,12 +183,16 @@ apiVersion: v1
 kind: ServiceAccount
 metadata: {{- toYaml $metadata | nindent 2 }}
 automountServiceAccountToken: false
-{{- range $kind, $rules := dict "Role" .rules "ClusterRole" .clusterRules }}
-{{- if $rules }}
-{{- $own := deepCopy $metadata }}
-{{- if eq $kind "ClusterRole" }}
-{{- $own = set (omit $own "namespace") "name" (print (include "openefs.globalName" $.root) "-" $.component) }}
+{{- $global := set (omit $metadata "namespace") "name" (print (include "openefs.globalName" .root) "-" .component) }}
+{{- $roles := list (list "ClusterRole" $global .clusterRules) (list "Role" $metadata .rules) }}
+{{- with include "openefs.keyCopyNamespace" .root }}
+{{- $roles = append $roles (list "Role" (merge (dict "namespace" .) $global) $.keyRules) }}
 {{- end }}
+{{- range $roles }}
+{{- $kind := first . }}
+{{- $own := index . 1 }}
+{{- $rules := last . }}
+{{- if $rules }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $kind }}

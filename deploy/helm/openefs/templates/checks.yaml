@@ -20,6 +20,11 @@
 {{- end }}
 {{- end }}
 
+{{- /* A release that exists has its data somewhere already, and its status warns. */}}
+{{- if not (or (include "openefs.hasVolumes" .) .Values.nodesArePermanent .Values.external.api .Values.external.ca .Values.external.frontEnds .Release.IsUpgrade) }}
+{{- fail "choose where the data lives. If nodes are ever replaced, as in every managed cluster: --set volumes.storageClass=CLASS --set volumes.data=200Gi. If they never are, and may hold it in their directories: --set nodesArePermanent=true" }}
+{{- end }}
+
 {{- with .Values.backups }}
 {{- if and .attach (eq (trimSuffix "/" .attach) (.store | default "" | trimSuffix "/")) }}
 {{- fail "backups.store: an attached store is read-only, so new backups need another location" }}

@@ -4,8 +4,13 @@
 - {apiGroups: [""], resources: [secrets, configmaps], verbs: [create]}
 - {apiGroups: [""], resources: [secrets], resourceNames: {{ toJson $secrets }}, verbs: [get]}
 - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ include "openefs.name" . }}-cluster], verbs: [get, update]}
-- {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ include "openefs.name" . }}], verbs: [get]}
+- {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ include "openefs.name" . }}], verbs: [get{{ if include "openefs.hasVolumes" . }}, delete{{ end }}]}
 - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get{{ if include "openefs.hasVolumes" . }}, create, patch{{ end }}]}
+{{- end }}
+
+{{- define "openefs.setUpKeyRules" }}
+- {apiGroups: [""], resources: [secrets], verbs: [create]}
+- {apiGroups: [""], resources: [secrets], resourceNames: [{{ include "openefs.keyCopySecret" . }}], verbs: [get, patch]}
 {{- end }}
 
 {{- define "openefs.setUpClusterRules" }}
@@ -35,6 +40,7 @@ nodeAffinity:
 {{- if not .Values.external.api }}
 {{- $args := list (print "--name=" (include "openefs.name" .)) "--own-node=$(NODE)" (print "--path=" .Values.hostPath "/state") (print "--root-key-secret=" (include "openefs.rootKeySecret" .)) }}
 {{- if .Values.rootKey.generate }}{{ $args = append $args "--generate-root-key" }}{{ end }}
+{{- with include "openefs.keyCopyNamespace" . }}{{ $args = append $args (print "--key-copy-namespace=" .) }}{{ end }}
 {{- range .Values.nodes }}
 {{- $args = append $args (print "--node=" (list .name .zone | compact | join "=")) }}
 {{- end }}
@@ -69,6 +75,7 @@ nodeAffinity:
 {{- with .Values.volumes }}
 {{- $args = concat $args (list (print "--storage-class=" .storageClass) (print "--pods=" (include "openefs.pods" $)) (print "--state-size=" .state) (print "--data-size=" .data)) }}
 {{- end }}
+{{- range $claim, $size := include "openefs.templateSizes" . | fromJson }}{{ $args = concat $args (list "--template-size" $claim $size) }}{{ end }}
 {{- else }}
 {{- range include "openefs.disks" . | fromJsonArray }}{{ $args = concat $args (list "--disk" .name .path) }}{{ end }}
 {{- /* Before it makes a root key, the job looks for an earlier installation on one of the nodes. */}}
@@ -78,7 +85,7 @@ nodeAffinity:
 {{- if .Values.nodes }}{{ $affinity = include "openefs.listedNodes" . }}{{ end }}
 {{- end }}
 {{- end }}
-{{- $job := dict "root" . "command" "set-up" "volumes" $volumes "affinity" $affinity "rules" (include "openefs.setUpRules" .) "clusterRules" (include "openefs.setUpClusterRules" .) }}
+{{- $job := dict "root" . "command" "set-up" "volumes" $volumes "affinity" $affinity "rules" (include "openefs.setUpRules" .) "clusterRules" (include "openefs.setUpClusterRules" .) "keyRules" (include "openefs.setUpKeyRules" .) }}
 {{- if include "openefs.hasVolumes" . }}
 {{- include "openefs.hook" (merge (dict "component" "set-up" "hook" "pre-install,pre-upgrade" "args" $args) $job) }}
 {{- /* A rollback brings the sizes from before an enlargement, and nobody can correct them. */}}

@@ -19,6 +19,10 @@ data:
   {{- include "openefs.roleSettings" . | trim | nindent 2 }}
   release: {{ quote .Release.Name }}
   namespace: {{ quote .Release.Namespace }}
+  key-copy-namespace: {{ include "openefs.keyCopyNamespace" . | quote }}
+  {{- if .Values.holdUpgrade }}
+  hold-upgrade: ""
+  {{- end }}
   {{- if include "openefs.hasVolumes" . }}
   state-size: {{ quote .Values.volumes.state }}
   data-size: {{ quote .Values.volumes.data }}

@@ -42,7 +42,8 @@ container cannot resolve a subPath of the node's directory, so that part is a vo
 {{- $keys := ternary (list "controller" "node") list .Values.csi.enabled }}
 {{- $hasVolumes := include "openefs.hasVolumes" . }}
 {{- $clusterRules := and $hasVolumes `- {apiGroups: [""], resources: [nodes], verbs: [get]}` }}
-{{- include "openefs.account" (dict "root" . "component" "storage" "rules" (include "openefs.storageRules" .) "clusterRules" $clusterRules "annotations" (.Values.serviceAccount).annotations) }}
+{{- $keyRules := printf `- {apiGroups: [""], resources: [secrets], resourceNames: [%s], verbs: [patch]}` (include "openefs.keyCopySecret" .) }}
+{{- include "openefs.account" (dict "root" . "component" "storage" "rules" (include "openefs.storageRules" .) "clusterRules" $clusterRules "keyRules" $keyRules "annotations" (.Values.serviceAccount).annotations) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -56,14 +57,15 @@ spec:
   selector:
     matchLabels: {{- include "openefs.selector" (list . "storage") | nindent 6 }}
   {{- if $hasVolumes }}
-  # A template cannot change. The set-up job creates the claims with their sizes, and a pod enlarges one that is made here.
+  # The set-up job creates the claims. Only a lost one returns from its template.
   volumeClaimTemplates:
+    {{- $sizes := include "openefs.templateSizes" . | fromJson }}
     {{- range list "state" "data" }}
     - metadata: {name: {{ . }}, labels: {velero.io/exclude-from-backup: "true"}}
       spec:
         storageClassName: {{ include "openefs.volumeClass" $ }}
         accessModes: [ReadWriteOnce]
-        resources: {requests: {storage: 1Gi}}
+        resources: {requests: {storage: {{ get $sizes . | quote }}}}
     {{- end }}
   {{- else }}
   # The set-up job creates their volumes, which tie each pod to its node.
