@@ -1,5 +1,5 @@
 // A second copy of the metadata on a data disk, for a node that is the only voter
-// (docs/decisions/0100-a-mirror-for-one-host.md). It is a verified copy of the stores and the log
+// (docs/internals/mirror.md). It is a verified copy of the stores and the log
 // since, and every acknowledgement waits for it. When its disk fails, the node goes on alone and
 // makes a new copy on another data disk.
 #pragma once

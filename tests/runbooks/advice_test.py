@@ -149,12 +149,29 @@ class OneHost(AdviceCase):
         self.paste(host, "systemctl stop openefs-metadata; rm /var/lib/openefs/metadata/group-1/*/*.sst; systemctl start openefs-metadata")
         self.follow("has replaced a store")
 
-    def test_the_disk_of_the_mirror_is_replaced(self):
-        host = self.one_host()
+    def replace_the_disk_of_the_mirror(self, host):
         self.await_finding(host, "survives the loss of any one disk")
         host.run("systemctl", "stop", "openefs-datanode@disk1")
         self.swap_disk(host, "/mnt/disk1")
+
+    def start_the_new_disk(self, host):
         self.paste(host, "install -d -o openefs -g openefs /mnt/disk1/openefs; systemctl start openefs-datanode@disk1")
+
+    def test_the_mirror_leaves_a_disk_that_is_replaced(self):
+        host = self.one_host()
+        self.replace_the_disk_of_the_mirror(host)
+        self.await_finding(host, "has moved to /mnt/disk2")
+        self.start_the_new_disk(host)
+        self.follow("has moved to /mnt/disk2")
+        self.paste(host, "ls /mnt/disk2/openefs/metadata-mirror/*/COMPLETE; grep mirror_dir:.*disk2 /etc/openefs/metadata.yaml")
+
+    def test_a_unit_of_release_0_3_0_keeps_the_old_disk_of_the_mirror(self):
+        host = self.one_host()
+        drop_in = "/etc/systemd/system/openefs-metadata.service.d"
+        self.paste(host, f"mkdir -p {drop_in}; printf '[Service]\\nReadWritePaths=-/mnt/disk1/openefs\\n' >{drop_in}/disk.conf; "
+                         "systemctl daemon-reload; systemctl restart openefs-metadata")
+        self.replace_the_disk_of_the_mirror(host)
+        self.start_the_new_disk(host)
         self.follow("on a disk that is no longer mounted")
         self.paste(host, "ls /mnt/disk1/openefs/metadata-mirror/*/COMPLETE")
 

@@ -245,7 +245,6 @@ absl::StatusOr<bool> Membership::Demote(raft::Raft& core, pb::ReplicaMember memb
   }
   if (now.joint() || !core.configuration_committed()) return false;
   member.set_observer(IsObserver(now, node));  // being rebuilt gives nobody a vote
-  member.set_standby(IsStandby(now, node));
   const auto target = TargetOf(now, {member});
   if (!target.ok()) return target.status();
   if (!target->has_value()) return !now.IsIncomingVoter(node) && LifeOf(node) == member.life();
