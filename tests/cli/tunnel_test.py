@@ -223,7 +223,7 @@ class TunnelTest(TunnelCase):
             for name in (b"a", b"b", b"c", b"d"):
                 self.assertEqual((client.mkdir(name), client.write(name + b"/file", name * 4)), (nfs.OK, nfs.OK))
                 self.assertEqual(client.read(name + b"/file", 4), name * 4)
-            self.efs.delete_file_system(FileSystemId=sharded)
+            self.dev.run("fs", "delete", sharded, "--mounted").check_returncode()
             self.assertEqual(client.answers.read(), b"")
         self.assert_refused(sharded, "has no available file system")
 
