@@ -29,6 +29,7 @@
 #include "metadata/service/condemned_store.h"
 #include "metadata/service/group.h"
 #include "metadata/service/group_table.h"
+#include "metadata/service/held_garbage.h"
 #include "metadata/service/limit_uses.h"
 #include "metadata/service/live_check.h"
 #include "metadata/service/request_check.h"
@@ -117,11 +118,8 @@ class Service final : public MetadataService {
     if (absl::Status sound = CheckRequest(*request, bytes); !sound.ok()) return done(sound);
     Group* const group = groups_.Find(request->group());
     if (group == nullptr) return done(groups_.Elsewhere(request->group()));
-    if (HoldsGarbage(*request) && group->leads()) {
-      auto nothing = std::make_unique<pb::SegmentResponse>();
-      nothing->add_results()->mutable_collectable();
-      return done(std::move(nothing));
-    }
+    if (mirror_ != nullptr && AsksForGarbage(*request) && group->leads() && mirror_->IsBehind())
+      return done(AnswerWithoutGarbage(*request));
     // The file audit log must not take the space that is left for clients.
     if (request->has_audit() && (low_space_ || node_->LacksRoom(request->group()))) {
       auto marked = std::make_shared<pb::SegmentRequest>(*request);
@@ -282,13 +280,6 @@ class Service final : public MetadataService {
     if (!CheckRoomForSecondStore(files_, group).ok()) return;
     store.MarkDamaged(damage);
     options_.on_restart_needed();
-  }
-
-  // A recovery from the mirror would find files without their blobs.
-  bool HoldsGarbage(const pb::SegmentRequest& request) const {
-    return mirror_ != nullptr && request.operations_size() == 1 &&
-           request.operations(0).has_list_collectable() &&
-           !request.operations(0).list_collectable().needs_space() && mirror_->IsBehind();
   }
 
   absl::Status OpenStores() {
