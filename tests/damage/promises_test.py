@@ -306,7 +306,9 @@ class OneHost(Trials):
         self.disks[name].unmount()
         host.stopped.update(host.configs("openefs-datanode@" + name))  # its unit waits for the mount
         self.disks["data"].replace()
-        self.recover_metadata(host)
+        command = self.await_command(".*cluster recover.*")
+        self.assertIn("add --force", host.paste(command), "the dead disk could have had a newer mirror")
+        host.paste(command + " --force")
         self.assert_serves_all()
 
     @trial(DATA_DISK)

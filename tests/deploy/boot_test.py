@@ -215,6 +215,7 @@ class OlderImages(Boots):
         lab.wait_for(lambda: all(self.host.run("mountpoint", DISKS[name], check=False).returncode == 0 for name in late), "the mounts")
         self.serve_or_recover()
         self.assert_nothing_lost()
+        self.follow(self.await_finding(self.host, "has replaced a store")["command"])
         self.await_promise()
 
     def test_the_system_disk_while_that_of_the_mirror_is_late(self):
