@@ -2,7 +2,7 @@
 """A single host under systemd boots with a disk that is late, absent or old, and moves to another machine. Clients write meanwhile,
 the operator runs only what status or the manual names, and no acknowledged write may be lost.
 
-usage: boot_test.py OPENEFS_BINARY [LateDisks | AbsentDisks | OlderImages | NewMachine]
+usage: boot_test.py OPENEFS_BINARY [LateDisks | AbsentDisks | OlderImages | Partitions | NewMachine]
 """
 
 import os
@@ -16,6 +16,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/runbooks"), str(ROOT / "tests/damage")]
 import hosts as lab
 import kit
+from block_disks import BlockDisk
 from writers import Writers
 
 OPENEFS = ""
@@ -77,13 +78,14 @@ class Machine(lab.Host):
 
 
 class Boots(kit.Case):
+    PROMISE = ANY_DISK
+
     def setUp(self):
         self.lab = lab.Hosts()
         self.addCleanup(self.lab.close)
         self.enterContext(kit.inside(self.lab.net))
         self.disks = {name: os.path.join(self.lab.directory, "disks", name) for name in DISKS}
-        for path in self.disks.values():
-            self.mount_in_memory(path)
+        self.make_disks()
         self.host = Machine(self.lab, self.disks)
         self.host.start()
         self.host.set_up()
@@ -92,12 +94,12 @@ class Boots(kit.Case):
         self.addCleanup(self.writers.stop)
         self.await_promise()
 
-    @staticmethod
-    def mount_in_memory(path):
-        lab.run("mount", "-t", "tmpfs", "-o", "size=2g,mode=755,X-mount.mkdir", "tmpfs", path)
+    def make_disks(self):
+        for path in self.disks.values():
+            lab.run("mount", "-t", "tmpfs", "-o", "size=2g,mode=755,X-mount.mkdir", "tmpfs", path)
 
     def await_promise(self):
-        self.await_status(self.host, ANY_DISK, lambda now: now["verdict"] == "healthy" and ANY_DISK in now["data_reason"])
+        self.await_status(self.host, self.PROMISE, lambda now: now["verdict"] == "healthy" and self.PROMISE in now["data_reason"])
         self.writers.await_progress()
 
     def mirror_disk(self):
@@ -223,6 +225,20 @@ class OlderImages(Boots):
 
     def test_the_system_disk_while_both_data_disks_are_late(self):
         self.boot_older_system(lambda: ["disk1", "disk2"])
+
+
+class Partitions(Boots):
+    PROMISE = "It does not survive the loss of that host or of a disk"
+
+    def make_disks(self):
+        self.addCleanup(BlockDisk(os.path.join(self.lab.directory, "image"), *self.disks.values()).remove)
+
+    def test_the_units_find_the_disk_from_their_sandboxes(self):
+        self.await_status(self.host, "the mirror follows", lambda now: now["metadata_nodes"][0]["mirror"]["state"] == "following")
+        self.await_promise()
+        self.await_finding(self.host, "so they count as one")
+        self.paste(self.host, "openefs backup set-store /mnt/backup/openefs --recovery-key /run/recovery-key")
+        self.await_finding(self.host, "The backups are on the same disk")
 
 
 class NewMachine(Boots):
