@@ -8,6 +8,7 @@
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -220,7 +221,11 @@ class DirectoryStore final : public ObjectStore {
   absl::Status MakeParents(const std::string& name) const {
     for (size_t slash = name.find('/'); slash != name.npos; slash = name.find('/', slash + 1)) {
       const std::string path = root_ + name.substr(0, slash);
-      if (::mkdir(path.c_str(), 0777) != 0 && errno != EEXIST) return SystemCallError(path);
+      const bool is_new = ::mkdir(path.c_str(), 0777) == 0;
+      if (!is_new && errno != EEXIST) return SystemCallError(path);
+      // Commands run as root, and control nodes as the store's owner. A share may refuse this.
+      if (struct stat top{}; is_new && ::geteuid() == 0 && ::stat(root_.c_str(), &top) == 0)
+        std::ignore = ::lchown(path.c_str(), top.st_uid, top.st_gid);
       OPENEFS_RETURN_IF_ERROR(SyncParentOf(path));
     }
     return absl::OkStatus();
