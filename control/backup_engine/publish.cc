@@ -18,11 +18,23 @@ namespace {
 
 using OptionalManifest = std::optional<pb::BackupManifest>;
 
-absl::StatusOr<bool> IsTreeWhole(const Repository& repository, const pb::BackupManifest& manifest) {
-  const auto unhealthy = FindUnhealthyPacks(repository, manifest.file_system().id(),
-                                            manifest.root(), /*is_proven=*/true);
+absl::StatusOr<bool> ListsTree(const Repository& repository, const pb::BackupManifest& manifest,
+                               bool is_proven) {
+  const auto unhealthy =
+      FindUnhealthyPacks(repository, manifest.file_system().id(), manifest.root(), is_proven);
   if (!unhealthy.ok() && !absl::IsDataLoss(unhealthy.status())) return unhealthy.status();
   return unhealthy.ok() && unhealthy->empty();
+}
+
+// A repair goes by the plain listing. If that finds nothing to repair, the job must wait.
+absl::StatusOr<bool> IsTreeWhole(const Repository& repository, const pb::BackupManifest& manifest) {
+  OPENEFS_ASSIGN_OR_RETURN(const bool is_whole,
+                           ListsTree(repository, manifest, /*is_proven=*/true));
+  if (is_whole) return true;
+  OPENEFS_ASSIGN_OR_RETURN(const bool seems_whole,
+                           ListsTree(repository, manifest, /*is_proven=*/false));
+  if (!seems_whole) return false;
+  return absl::UnavailableError("two listings of the store disagree about the backup's packs");
 }
 
 absl::Status ProveManifest(const Repository& repository, const pb::BackupManifest& manifest) {

@@ -115,8 +115,9 @@ absl::StatusOr<ObjectStore::Page> ListS3Together(S3Client& client, const std::st
     for (const std::string& link : links) client.Send({"DELETE", link}).IgnoreError();
   };
   S3ListRequest request{{prefix.begin(), std::ranges::mismatch(prefix, marks).in1}, after};
+  // Somewhat before the wanted folder: SeaweedFS skips a folder whose own name it starts after.
   if (request.prefix != prefix)
-    request.after = std::max(after, prefix.substr(0, prefix.size() - 1));
+    request.after = std::max(after, prefix.substr(0, prefix.size() - 2));
   ObjectStore::Page found;
   std::vector<std::string> expected;  // the links that the present answer must show
   for (int answers = 0; answers < kMaxS3ListPages; ++answers) {

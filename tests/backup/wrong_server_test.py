@@ -86,6 +86,11 @@ class SwapCases:
         self.cluster.must("cluster", "bucket", "set", "s3://right/cold", "--endpoint", switch.endpoint)
         self.cluster.must("backup", "set-store", *store, switch.endpoint)
         self.create("--ia-after", "1")
+        # Other objects lie between the uploads and the marks, so that a proof needs several pages.
+        own = self.cluster.json("fs", "describe", "logs")["FileSystemId"]
+        for number in range(s3_switch.NAMES_IN_PAGE + 2):
+            for key in f"cold/cold-data/4000x{number}", f"backups/packs/{own}/x{number}", f"backups/packs/fs-x{number}/x":
+                switch.s3.put_object(Bucket="right", Key=key, Body=b"x")
         points = {}
         for _ in range(self.rounds):
             # The copy lacks one file and one backup. A copy that lacks nothing would be as good as the bucket.
