@@ -21,6 +21,9 @@ namespace {
 
 // No other object has a dot in its name, so no reader takes a link for one of its own.
 constexpr char kLinkTag[] = ".link-";
+// A link's name counts down to this time, so links that were left behind sort after a new one and
+// cannot push it off its page.
+constexpr int64_t kLinkEndMs = 9'999'999'999'999;
 // A wrong clock can only fail a listing under way, which is then repeated.
 constexpr int64_t kAbandonedLinkMs = 24 * 3'600'000;
 // Pages normally have 1,000 names. Much shorter ones have no room for two links, and are joined.
@@ -48,9 +51,9 @@ absl::StatusOr<ListAnswer> ReadListAnswer(S3Client& client, const S3ListRequest&
 
 bool IsAbandonedLink(const std::string& name) {
   const std::pair<std::string, std::string> parts = absl::StrSplit(name, kLinkTag);
-  int64_t written_ms = 0;
-  return absl::SimpleAtoi(parts.second.substr(0, parts.second.find('-')), &written_ms) &&
-         written_ms < SystemClock::Get()->WallMs() - kAbandonedLinkMs;
+  int64_t left_ms = 0;
+  return absl::SimpleAtoi(parts.second.substr(0, parts.second.find('-')), &left_ms) &&
+         left_ms > kLinkEndMs - SystemClock::Get()->WallMs() + kAbandonedLinkMs;
 }
 
 // The first name behind all that `folder` holds. '0' follows the slash.
@@ -126,8 +129,8 @@ absl::StatusOr<ObjectStore::Page> ListS3Together(S3Client& client, const std::st
     S3ListRequest next;
     if (!answer.is_last) {
       next = NextListRequest(request, answer, prefix);
-      links.push_back(absl::StrCat(next.after, kLinkTag, SystemClock::Get()->WallMs(), "-",
-                                   SystemRandom::Get()->Next64()));
+      links.push_back(absl::StrCat(next.after, kLinkTag, kLinkEndMs - SystemClock::Get()->WallMs(),
+                                   "-", SystemRandom::Get()->Next64()));
       const absl::Status put = client.Send({"PUT", links.back(), "", {}, "link"}).status();
       // A full store gets room only by a prune, which must list it.
       const bool is_full = absl::IsResourceExhausted(put);

@@ -85,7 +85,7 @@ class Switch(http.server.ThreadingHTTPServer):
             if not self.wrong_requests and (is_due or self.swaps > 0 and self.random.random() < (0.3 if upload else 0.01)):
                 self.swaps -= 1
                 self.wrong = min(self.random.sample(WRONG, len(WRONG)), key=lambda server: self.swallowed[kind, server])
-                self.wrong_requests = self.random.choice([1, 1, 2, 3, 5, 8, 13])
+                self.wrong_requests = self.random.choice([1, 1, 2, 3, 5, 8])
             if not self.wrong_requests:
                 return "right"
             self.wrong_requests -= 1

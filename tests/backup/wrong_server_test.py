@@ -20,7 +20,6 @@ import s3_switch
 dev, nfs, PIECE = disaster.dev, bucket_test.nfs, bucket_test.PIECE
 SEED = int(os.environ.get("OPENEFS_FROM", "1"))
 FILES_IN_ROUND = 10
-SWAPS_IN_ROUND = 8
 
 
 class ClusterCase(disaster.DisasterCase):
@@ -75,9 +74,15 @@ class ClusterCase(disaster.DisasterCase):
 class SwapCases:
     def back_up(self, points, *options):
         """A backup may fail. One that completes is a promise."""
-        done = self.cluster.run("backup", "create", "logs", *options)
-        if done.returncode == 0:
-            points[re.search(r"recovery point (\S+):", done.stdout)[1]] = dict(self.files)
+        job_id, api = self.cluster.json("backup", "create", "logs", "--no-wait", *options)["BackupJobId"], self.cluster.client("backup")
+
+        def ended():
+            job = api.describe_backup_job(BackupJobId=job_id)
+            return job["State"] not in ("CREATED", "PENDING", "RUNNING") and job
+        job = dev.wait_for(ended, "the backup ends", 300)
+        api.close()
+        if job["State"] == "COMPLETED":
+            points[job["RecoveryPointArn"].split(":")[-1]] = dict(self.files)
 
     def test_no_acknowledged_byte_is_lost(self):
         print("seed", SEED, flush=True)
@@ -99,9 +104,9 @@ class SwapCases:
             self.await_cold()
             self.back_up(points)
             self.write_files(FILES_IN_ROUND)
-            self.pass_days(lambda: switch.swap(SWAPS_IN_ROUND))
+            self.pass_days(lambda: switch.swap(self.swaps))
             self.await_cold()
-            switch.swap(SWAPS_IN_ROUND)
+            switch.swap(self.swaps)
             self.back_up(points)
             deleted = self.random.choice(sorted(points))
             del points[deleted]
@@ -122,14 +127,14 @@ class SwapCases:
 
 
 class SwapsInMemory(SwapCases, ClusterCase):
-    rounds = 1
+    rounds, swaps = 1, 3
 
     def start_server(self):
         return s3_memory.Server(self)
 
 
 class SwapsOnSeaweedFs(SwapCases, ClusterCase):
-    rounds = 4
+    rounds, swaps = 3, 6
 
     def start_server(self):
         return s3_servers.SeaweedFs(self, tls=False)

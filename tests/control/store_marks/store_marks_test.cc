@@ -203,7 +203,7 @@ TEST_CASE("store marks: a listing skips other folders, and works with short page
   REQUIRE(marks.Renew().ok());
   for (int i = 0; i < 3'000; ++i) address.right[absl::StrCat("a/", i % 50 + 10, "/", i)] = "x";
   const Objects before = address.right;
-  address.right["a/11/0.link-1-1"] = "of a process that crashed long ago";
+  address.right["a/11/0.link-9999999999999-1"] = "of a process that crashed long ago";
   int most_requests = 40;
   SECTION("usual pages") {}
   SECTION("short pages") {
