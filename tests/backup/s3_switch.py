@@ -80,8 +80,9 @@ class Switch(http.server.ThreadingHTTPServer):
         upload = re.search(r"/(cold-data)/\w{32}$|/(packs|points)/fs-", path) if method == "PUT" else None
         kind = upload and (upload[1] or upload[2])
         with self.lock:
-            # The first manifest always meets a wrong server, as there are few.
-            is_due = kind == "points" and self.is_swapping and not any(self.swallowed[kind, server] for server in WRONG)
+            # Whatever the seed, each wrong server gets cold data, and one gets a manifest.
+            missed = [server for server in WRONG if not self.swallowed[kind, server]]
+            is_due = self.is_swapping and (kind == "cold-data" and missed or kind == "points" and len(missed) == len(WRONG))
             if not self.wrong_requests and (is_due or self.swaps > 0 and self.random.random() < (0.3 if upload else 0.01)):
                 self.swaps -= 1
                 self.wrong = min(self.random.sample(WRONG, len(WRONG)), key=lambda server: self.swallowed[kind, server])

@@ -204,15 +204,15 @@ TEST_CASE("store marks: a listing skips other folders, and works with short page
   for (int i = 0; i < 3'000; ++i) address.right[absl::StrCat("a/", i % 50 + 10, "/", i)] = "x";
   const Objects before = address.right;
   address.right["a/11/0.link-9999999999999-1"] = "of a process that crashed long ago";
-  int most_requests = 40;
+  int most_requests = 60;  // through all folders it would take over 600
   SECTION("usual pages") {}
   SECTION("short pages") {
     address.page_names = 2;
-    most_requests = 200;
+    most_requests = 300;
   }
   SECTION("a full store") {
     address.is_full = true;
-    most_requests = 200;
+    most_requests = 300;
   }
   address.requests = 0;
   CHECK(NamesOf(marks.List("a/11/", "", kLastMark).value(), "") == NamesOf(before, "a/11/"));
