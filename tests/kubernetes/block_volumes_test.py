@@ -197,7 +197,12 @@ class OnePod(VolumeCase):
     def test_a_lost_claim_returns_with_its_size(self):
         self.install_on_volumes(1)
         pod = self.nodes.pod("openefs-0")
-        self.paste("A volume or disk is full", names={"1Ti": "3Gi"})
+        self.paste("A volume or disk is full", names={"1Ti": "3Gi --set holdUpgrade=true"})
+        templates = api("GET", "/apis/apps/v1/namespaces/openefs/statefulsets/openefs")["spec"]["volumeClaimTemplates"]
+        self.assertEqual([each["spec"]["resources"]["requests"]["storage"] for each in templates], ["20Gi", "2Gi"])  # for a rollback
+        self.await_status("because of the chart's value `holdUpgrade`")
+        self.paste("Drains and upgrades", 2)
+        wait_for(lambda: "holdUpgrade" not in str(self.status()), "the hold has ended")
         self.await_healthy()
         self.assertIs(self.nodes.pod("openefs-0"), pod)
         self.nodes.cut_power("openefs-0")  # so that no pod enlarges the claim
