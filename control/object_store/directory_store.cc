@@ -223,9 +223,13 @@ class DirectoryStore final : public ObjectStore {
       const std::string path = root_ + name.substr(0, slash);
       const bool is_new = ::mkdir(path.c_str(), 0777) == 0;
       if (!is_new && errno != EEXIST) return SystemCallError(path);
-      // Commands run as root, and control nodes as the store's owner. A share may refuse this.
-      if (struct stat top{}; is_new && ::geteuid() == 0 && ::stat(root_.c_str(), &top) == 0)
-        std::ignore = ::lchown(path.c_str(), top.st_uid, top.st_gid);
+      // Commands run as root, and control nodes as the store's owner. A share that squashes root
+      // refuses the owner, so the folder gets the store's mode too.
+      if (struct stat top{}; is_new && ::geteuid() == 0 && ::stat(root_.c_str(), &top) == 0) {
+        const FileDescriptor made(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
+        (void)::fchmod(made.get(), top.st_mode & (S_ISGID | ACCESSPERMS));
+        std::ignore = ::fchown(made.get(), top.st_uid, top.st_gid);
+      }
       OPENEFS_RETURN_IF_ERROR(SyncParentOf(path));
     }
     return absl::OkStatus();

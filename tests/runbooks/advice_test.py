@@ -197,7 +197,7 @@ class OneHost(AdviceCase):
             self.await_finding(host, "A notice could not be sent")
             self.mount(host, "/mnt/backup")
             self.paste(host, "cp -a store /mnt/backup")
-        self.assertEqual(self.paste(host, "openefs backup create web; ls /mnt/backup/store/points/* | wc -l").split()[-1], "2")
+        self.assertEqual(self.paste(host, "openefs backup create web; ls /mnt/backup/store/points/fs-* | wc -l").split()[-1], "2")
         with kit.inside(host.net):
             mail = self.enterContext(receivers.MailServer(25))
         self.follow("A notice could not be sent")

@@ -305,6 +305,15 @@ TEST_CASE_METHOD(TestRepository, "directory store: one of several creators wins"
   CHECK(sizes == decltype(sizes){{"config", 0}, {"points/a", winner.size()}});
 }
 
+TEST_CASE_METHOD(TestRepository, "directory store: whoever may write to it may use its folders") {
+  namespace fs = std::filesystem;
+  const bool is_root = ::geteuid() == 0;
+  fs::permissions(directory.path(), fs::perms::all);
+  Must(store->Put("packs/a", "bytes"));
+  const fs::perms wanted = is_root ? fs::perms::all : fs::perms::owner_all;
+  CHECK((fs::status(directory / "packs").permissions() & wanted) == wanted);
+}
+
 TEST_CASE_METHOD(TestRepository, "directory store: EIO is damage unless all reads fail") {
   Must(store->Put("packs/a", "bytes"));
   const bool all_fail = GENERATE(false, true);
