@@ -73,8 +73,7 @@ void HealthChecks::CheckStores(const std::string& who, const std::string& where,
   } else if (mirror.lag_ms() > kMirrorLateMs) {
     Add(Health::kDegraded, DataSafety::kAtRisk,
         absl::StrCat(what, " is ", mirror.lag_ms() / 1'000, " s behind. Garbage collection waits."),
-        {"dmesg",
-         absl::StrCat(where, "; if that disk is slow: ", kMirrorCommand, " --disk OTHER")});
+        {"dmesg", where + "; it moves by itself if that disk fails"});
   }
   if (findings_.size() > before) findings_.back().topic = "mirror";
   if (!mirror.replaced().empty()) {
@@ -102,7 +101,7 @@ void HealthChecks::AdviseOnMirror() {
       Advise(
           absl::StrCat("The mirror of the metadata has moved to ", ToValidUtf8(mirror.directory()),
                        ". It had failed in ", mirror.moved_because(), "."),
-          {kMirrorCommand, "it makes the new disk the first choice"});
+          {});
     }
   }
 }

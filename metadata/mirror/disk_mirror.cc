@@ -1,9 +1,12 @@
 #include "metadata/mirror/disk_mirror.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <future>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -44,6 +47,12 @@ absl::Status InBackground(const std::function<absl::Status()>& work) {
       .get();
 }
 
+// A thread that hangs on a disk outlives even SIGKILL. Without the process's descriptors, it keeps
+// neither the node's lock nor its port from the next process.
+void GiveUpProcessDescriptors() {
+  (void)::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_UNSHARE);  // since Linux 5.9
+}
+
 }  // namespace
 
 DiskMirror::DiskMirror(const MirrorSource* source, NodeFiles files)
@@ -51,7 +60,11 @@ DiskMirror::DiskMirror(const MirrorSource* source, NodeFiles files)
       files_(std::move(files)),
       report_{.directory = files_.mirror_directory, .current_ms = source->clock->MonotonicMs()},
       attested_ms_(source->clock->MonotonicMs()) {
-  witness_.StartEvery("meta-witness", kDiskMirrorTendMs, [this] { Attest(); });
+  witness_.Start("meta-witness", 0, [this, is_first = true]() mutable {
+    if (std::exchange(is_first, false)) GiveUpProcessDescriptors();
+    Attest();
+    return kDiskMirrorTendMs;
+  });
   builder_.StartEvery("meta-copy", kDiskMirrorTendMs, [this] { Tend(); });
 }
 
@@ -59,7 +72,10 @@ DiskMirror::DiskMirror(const MirrorSource* source, NodeFiles files)
 DiskMirror::~DiskMirror() {
   builder_.Stop();
   witness_.Stop();
-  Attest();
+  std::thread([this] {
+    GiveUpProcessDescriptors();
+    Attest();
+  }).join();
   SetCopy("", nullptr);
 }
 
@@ -114,7 +130,8 @@ void DiskMirror::Attest() {
   report_.disk = status;
   report_.is_examined |= !status.ok();
   attested_ms_ = source_.clock->MonotonicMs();
-  if (std::exchange(is_trusted_, is_trusted) != is_trusted) builder_.Wake();
+  if (std::exchange(is_trusted_, is_trusted) != is_trusted || absl::IsAborted(status))
+    builder_.Wake();
 }
 
 // ABORTED: the witness has seen more than the node has.
@@ -122,7 +139,6 @@ absl::Status DiskMirror::RenewWitness(bool retires) {
   const std::optional<pb::MetadataWitness> found = ReadWitness(files_);
   const std::string seen = found.has_value() ? found->stamp().SerializeAsString() : witnessed_;
   if (seen != witnessed_ && HasSeenMore(*found, files_)) {
-    source_.on_outdated(OutdatedError(files_));
     return absl::AbortedError(OutdatedError(files_).message());
   }
   witnessed_ = seen;
@@ -163,6 +179,7 @@ void DiskMirror::SetCopy(std::string copy, std::shared_ptr<LogFollower> follower
 }
 
 void DiskMirror::Tend() {
+  if (absl::IsAborted(report().disk)) return source_.on_outdated(OutdatedError(files_));
   if (const MutexLock lock(mu_); !is_trusted_) has_adopted_ = false;
   if (const MutexLock lock(mu_); !is_trusted_) return;
   const Duty duty = duty_;
@@ -191,6 +208,7 @@ void DiskMirror::Tend() {
 
 // Goes on with the copy that is on the disk. One that cannot go on stays until it is replaced.
 absl::Status DiskMirror::Adopt() {
+  is_clear_ = false;
   SetCopy("", nullptr);
   const std::string copy = FindMirrorCopy(files_).value_or("");
   std::shared_ptr<LogFollower> follower;
@@ -251,8 +269,9 @@ absl::Status DiskMirror::Scrub() {
 }
 
 void DiskMirror::Clear() {
+  if (is_clear_) return;
   SetCopy("", nullptr);
-  RemoveMirrorCopies(files_, "", /*keeps_complete=*/false).IgnoreError();
+  is_clear_ = RemoveMirrorCopies(files_, "", /*keeps_complete=*/false).ok();
   const MutexLock lock(mu_);
   copying_ = absl::OkStatus();
 }
@@ -309,6 +328,7 @@ absl::Status DiskMirror::FillCopy(const std::string& copy, const LogPositions& s
 
 // The log is followed from before the stores are copied, so it continues each of them.
 absl::Status DiskMirror::MakeCopy() {
+  is_clear_ = false;
   if (!IsCompleteCopy(copy_)) SetCopy("", nullptr);  // the new one may get its name
   OPENEFS_RETURN_IF_ERROR(RemoveMirrorCopies(files_, "", /*keeps_complete=*/true));
   OPENEFS_RETURN_IF_ERROR(CheckRoom());

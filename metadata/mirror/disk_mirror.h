@@ -52,7 +52,7 @@ class DiskMirror {
   Report report() const;
 
  private:
-  // The witness's thread.
+  // The witness's thread, which can use no file or socket that another thread has opened.
   void Attest();
   absl::Status RenewWitness(bool retires);
 
@@ -86,6 +86,7 @@ class DiskMirror {
   // The builder's thread. Times are monotonic.
   std::string copy_;  // the complete one; empty: there is none
   bool has_adopted_ = false;
+  bool is_clear_ = false;
   int64_t next_copy_ms_ = 0;
   int64_t renew_ms_ = 0;
   int64_t scrub_ms_ = 0;

@@ -99,13 +99,35 @@ class Mirrored(single_host.Case):
 
 
 class Sick(Mirrored):
-    def test_a_disk_that_hangs_is_dropped_shown_and_replaced(self):
-        self.host = host = self.new_host(data=1024, disk2=1024)
-        disk = BlockDisk(host.path("image"), host.path("disk1"))
+    def begin_with_block_disk(self, name, other):
+        self.host = host = self.new_host(data=1024, **{other: 1024})
+        disk = BlockDisk(host.path("image"), host.path(name))
         self.addCleanup(disk.remove)
         self.addCleanup(host.stop, signal.SIGKILL)
-        code, _, errors = host.set_up("init", "--disk", host.path("disk1"), *host.init_options())
+        options = host.init_options()[:-2]
+        code, _, errors = host.set_up("init", *options, "--disk", host.path("disk1"), "--disk", host.path("disk2"))
         self.assertEqual(code, 0, errors)
+        return host
+
+    def test_the_node_restarts_while_its_witness_hangs(self):
+        host = self.begin_with_block_disk("disk2", "disk1")
+        with self.reporting(host, "witness"):
+            self.await_mirror("disk1")
+            config, = host.configs("openefs-metadata")
+            old = host.roles[config]
+            self.addCleanup(old.wait)
+            run("fsfreeze", "--freeze", host.path("disk2"))
+            try:
+                threads = pathlib.Path(f"/proc/{old.pid}/task")
+                wait_for(lambda: any("(meta-witness) D" in path.read_text() for path in threads.glob("*/stat")), "a witness hangs")
+                host.roles.pop(config).kill()
+                host.systemctl("start", "openefs-metadata")
+                self.assertEqual(host.write(host.address, {"small": 100}), {0})
+            finally:
+                run("fsfreeze", "--unfreeze", host.path("disk2"))
+
+    def test_a_disk_that_hangs_is_dropped_shown_and_replaced(self):
+        host = self.begin_with_block_disk("disk1", "disk2")
         with self.reporting(host, "hung"):
             self.await_mirror("disk1")
             writers = self.start_writers()

@@ -162,8 +162,9 @@ class OneHost(AdviceCase):
         self.replace_the_disk_of_the_mirror(host)
         self.await_finding(host, "has moved to /mnt/disk2")
         self.start_the_new_disk(host)
-        self.follow("has moved to /mnt/disk2")
-        self.paste(host, "ls /mnt/disk2/openefs/metadata-mirror/*/COMPLETE; grep mirror_dir:.*disk2 /etc/openefs/metadata.yaml")
+        self.await_healthy(host)
+        self.files.check()
+        self.paste(host, "ls /mnt/disk2/openefs/metadata-mirror/*/COMPLETE")
 
     def test_a_unit_of_release_0_3_0_keeps_the_old_disk_of_the_mirror(self):
         host = self.one_host()
@@ -197,7 +198,10 @@ class OneHost(AdviceCase):
             self.await_finding(host, "A notice could not be sent")
             self.mount(host, "/mnt/backup")
             self.paste(host, "cp -a store /mnt/backup")
-        self.assertEqual(self.paste(host, "openefs backup create web; ls /mnt/backup/store/points/fs-* | wc -l").split()[-1], "2")
+        self.paste(host, "openefs backup create web")
+        before, after = (set(self.paste(host, f"cd {store}/points; ls -d fs-*/*").split()) for store in ("store", "/mnt/backup/store"))
+        self.assertLess(set(), before)
+        self.assertLess(before, after)
         with kit.inside(host.net):
             mail = self.enterContext(receivers.MailServer(25))
         self.follow("A notice could not be sent")

@@ -144,7 +144,8 @@ class Backups(ManualCase):
         self.run_all(host, blocks(BACKUPS, "Set a store"))
         introduction = re.search(BLOCK, (kit.ROOT / "docs" / USER_BACKUPS).read_text(), re.M | re.S)[1].splitlines()
         self.run_all(host, introduction[:3])
-        names = {"RECOVERY_POINT": self.paste(host, "basename /mnt/backup/openefs/points/*/*").strip()}
+        web = json.loads(self.paste(host, "openefs fs describe web --json"))["FileSystemId"]
+        names = {"RECOVERY_POINT": self.paste(host, f"ls -t /mnt/backup/openefs/points/{web} | head -n 1").strip()}
         self.run_all(host, [replaced(line, names) for line in introduction[3:]])
         self.paste(host, "openefs mount-target create web2")
         self.in_mount(host, "web2", VERIFY)
