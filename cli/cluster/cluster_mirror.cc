@@ -84,8 +84,7 @@ absl::Status ConfigureMirror(const HostOptions& host, const HostRole& metadata) 
   OPENEFS_RETURN_IF_ERROR(WriteDropIn(host, metadata));
   OPENEFS_RETURN_IF_ERROR(WriteFileDurably(path, after));
   OPENEFS_RETURN_IF_ERROR(GiveToRoles(path));
-  if (UnitsAreMeant(host)) OPENEFS_RETURN_IF_ERROR(EnableUnits({metadata.Unit()}));
-  return RestartRoles(host, {metadata});
+  return UnitsAreMeant(host) ? EnableUnits({metadata.Unit()}) : absl::OkStatus();
 }
 
 // The first copy of a large store may take hours, so only a failure has a time limit.
@@ -127,10 +126,12 @@ absl::Status SetUpMirror(const MirrorOptions& options) {
   const std::string before = metadata.config.mirror_dir;
   OPENEFS_ASSIGN_OR_RETURN(metadata.config.mirror_dir, WantedMirror(options, roles, node.mirror()));
   const std::filesystem::path wanted(metadata.config.mirror_dir);
-  if (wanted != before || wanted != node.mirror().directory() ||
-      VolumeIdOf(wanted.parent_path()) != node.mirror().volume_id() ||
-      node.mirror().state() == MirrorState::FAILING)
+  const bool restarts = wanted != node.mirror().directory() ||
+                        VolumeIdOf(wanted.parent_path()) != node.mirror().volume_id() ||
+                        node.mirror().state() == MirrorState::FAILING;
+  if (restarts || wanted != before)
     OPENEFS_RETURN_IF_ERROR(ConfigureMirror(options.host, metadata));
+  if (restarts) OPENEFS_RETURN_IF_ERROR(RestartRoles(options.host, {metadata}));
   OPENEFS_RETURN_IF_ERROR(AwaitMirror(options.host, metadata));
   SafePrintf("the metadata is mirrored in %s\n", metadata.config.mirror_dir);
   return absl::OkStatus();

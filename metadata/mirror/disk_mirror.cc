@@ -232,7 +232,8 @@ absl::Status DiskMirror::Adopt() {
     };
     const bool has_new_key = size_of_key(files_.directory) > size_of_key(copy);
     if (has_new_key) OPENEFS_RETURN_IF_ERROR(RenewFileOfCopy(files_, copy, kNodeKeyFile));
-    renew_ms_ = source_.clock->MonotonicMs() + (has_new_key ? 0 : kMirrorRenewMs);
+    const int64_t age_ms = std::max<int64_t>(source_.clock->WallMs() - ProtectedSinceMs(copy), 0);
+    renew_ms_ = source_.clock->MonotonicMs() + (has_new_key ? 0 : kMirrorRenewMs - age_ms);
     if (standing == Standing::kHasAll) {
       follower = std::make_shared<LogFollower>(&source_, copy, tail->ends);
       follower->Join();

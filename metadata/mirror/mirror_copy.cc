@@ -105,6 +105,11 @@ absl::StatusOr<LogPositions> StoresOfCopy(const std::string& copy) {
 
 bool IsCompleteCopy(const std::string& copy) { return FileExists(CompleteMarkOf(copy)); }
 
+int64_t ProtectedSinceMs(const std::string& copy) {
+  struct stat parity {};
+  return ::stat(ParityOf(copy, kCompleteMark).c_str(), &parity) == 0 ? parity.st_mtime * 1'000 : 0;
+}
+
 uint64_t IndexOfNewestCopy(const std::string& mirror_directory) {
   uint64_t index = 0;
   for (const auto& [number, copy] : CopiesByNumber(mirror_directory))

@@ -26,6 +26,8 @@ bool Reaches(const LogPositions& ends, const LogPositions& wanted);
 // is none.
 absl::StatusOr<std::string> FindMirrorCopy(const NodeFiles& node);
 bool IsCompleteCopy(const std::string& copy);
+// When it was completed, in Unix time. 0: it has no parity, as release 0.3.0 made it.
+int64_t ProtectedSinceMs(const std::string& copy);
 // Of two mirrors of one node, the one that was abandoned has the lower number. 0: it has no copy.
 uint64_t IndexOfNewestCopy(const std::string& mirror_directory);
 // Whether the copy's store of the group is intact and has applied more than `index`.

@@ -319,6 +319,12 @@ class Rotten(Mirrored):
             self.await_mirror("disk1")
             self.assertEqual([path for path, data in damaged.items() if path.read_bytes() != data], [])
 
+    def test_a_copy_without_parity_is_renewed(self):
+        copy = self.fill_store_and_log()
+        shutil.rmtree(copy / "parity")
+        self.host.systemctl("start", "openefs.target")
+        wait_for(lambda: not copy.exists() and list(copy.parent.glob("copy-*/parity/COMPLETE")), "a new copy")
+
     def test_salvage_reads_a_mirror_that_has_no_parity(self):
         copy = self.fill_store_and_log()
         shutil.rmtree(copy / "parity")
