@@ -64,7 +64,8 @@ absl::Status SetSegmentsAside(FileSystem* files, const std::string& directory) {
     auto moved = files->Rename(absl::StrCat(directory, "/", name), absl::StrCat(to, "/", name));
     if (!moved.ok()) return moved;
   }
-  Log(LogLevel::kWarning, "raft.log_set_aside", {{"directory", to}, {"segments", segments->size()}});
+  Log(LogLevel::kWarning, "raft.log_set_aside",
+      {{"directory", to}, {"segments", segments->size()}});
   if (auto status = files->SyncDirectory(to); !status.ok()) return status;
   return files->SyncDirectory(directory);
 }
