@@ -155,6 +155,7 @@ absl::Status DiskMirror::RenewWitness(bool retires) {
   for (const GroupId id : source_.groups())
     (*witness.mutable_applied())[id] = source_.node->Status(id).applied_index;
   witness.set_is_retired(retires);
+  witness.set_life(source_.node->Status(kSystemGroup).life);
   OPENEFS_RETURN_IF_ERROR(WriteWitness(files_, witness));
   witnessed_ = stamp->SerializeAsString();
   return absl::OkStatus();

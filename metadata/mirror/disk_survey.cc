@@ -24,10 +24,12 @@ std::string DataDirectoryOf(const NodeFiles& files) {
   return std::filesystem::path(files.mirror_directory).parent_path();
 }
 
-SurveyedDisk LookAtDisk(const NodeFiles& files, SurveyTime mount_deadline) {
+// `has_found_copy` is shared by the disks.
+SurveyedDisk LookAtDisk(const NodeFiles& files, SurveyTime mount_deadline,
+                        std::atomic<bool>& has_found_copy) {
   constexpr std::chrono::milliseconds kLookAgain(50);
   SurveyedDisk disk{.files = files, .is_mounted = HasMirrorDisk(files)};
-  while (!disk.is_mounted && std::chrono::steady_clock::now() < mount_deadline) {
+  while (!disk.is_mounted && !has_found_copy && std::chrono::steady_clock::now() < mount_deadline) {
     std::this_thread::sleep_for(kLookAgain);
     disk.is_mounted = HasMirrorDisk(files);
   }
@@ -35,6 +37,7 @@ SurveyedDisk LookAtDisk(const NodeFiles& files, SurveyTime mount_deadline) {
   disk.witness = ReadWitness(files);
   disk.contradicts = disk.witness.has_value() && HasSeenMore(*disk.witness, files);
   disk.copy = FindMirrorCopy(files).value_or("");
+  if (disk.is_apart && !disk.copy.empty()) has_found_copy = true;
   return disk;
 }
 
@@ -69,8 +72,8 @@ DiskSurvey::DiskSurvey(const NodeFiles& node, const std::vector<std::string>& da
     answers.emplace_back(look.get_future(), tail.get_future());
     disks_.push_back({.files = files});
     readers_.emplace_back(
-        [files, mount_deadline, look = std::move(look), tail = std::move(tail)]() mutable {
-          const SurveyedDisk disk = LookAtDisk(files, mount_deadline);
+        [this, files, mount_deadline, look = std::move(look), tail = std::move(tail)]() mutable {
+          const SurveyedDisk disk = LookAtDisk(files, mount_deadline, has_found_copy_);
           look.set_value(disk);
           tail.set_value(ReadTailOfDisk(disk));
         });

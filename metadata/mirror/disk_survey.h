@@ -1,6 +1,7 @@
 // What the data disks of a host say about its metadata node, while that node does not run.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -26,8 +27,8 @@ struct SurveyedDisk {
 
 class DiskSurvey {
  public:
-  // Waits up to `mount_wait_ms` for disks that are not mounted, and `read_wait_ms` more for their
-  // answers. A disk that hangs counts as not mounted, and the destructor waits for it.
+  // Waits up to `mount_wait_ms` for a disk with a copy to be mounted, and `read_wait_ms` more for
+  // the answers. A disk that hangs counts as not mounted, and the destructor waits for it.
   DiskSurvey(const NodeFiles& node, const std::vector<std::string>& data_directories,
              int64_t mount_wait_ms, int64_t read_wait_ms);
 
@@ -49,6 +50,7 @@ class DiskSurvey {
 
  private:
   std::vector<SurveyedDisk> disks_;
+  std::atomic<bool> has_found_copy_ = false;
   std::vector<std::jthread> readers_;
 };
 

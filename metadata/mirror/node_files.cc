@@ -14,7 +14,6 @@
 #include "metadata/kv/rocks_kv.h"
 #include "metadata/schema/keys.h"
 #include "replication/node/interface/replica_node.h"
-#include "replication/node/io/identity.h"
 
 namespace openefs::metadata {
 namespace {
@@ -101,11 +100,15 @@ absl::Status CopyIdentityFile(const std::string& from, const std::string& to,
   return WriteFileDurably(absl::StrCat(to, "/", name), *bytes);
 }
 
-std::string IncarnationIn(const std::string& directory, NodeId node_id) {
+std::unique_ptr<replication::Identity> ReadIdentity(const std::string& directory, NodeId node_id) {
   const std::string log = LogDirectoryIn(directory);
-  if (!replication::Identity::Exists(log)) return "";
-  const auto identity = replication::Identity::Open(log, node_id, SystemRandom::Get());
-  return identity.ok() ? (*identity)->incarnation() : "";
+  if (!replication::Identity::Exists(log)) return nullptr;
+  return replication::Identity::Open(log, node_id, SystemRandom::Get()).value_or(nullptr);
+}
+
+std::string IncarnationIn(const std::string& directory, NodeId node_id) {
+  const auto identity = ReadIdentity(directory, node_id);
+  return identity == nullptr ? "" : identity->incarnation();
 }
 
 absl::StatusOr<std::vector<GroupId>> GroupsIn(const std::string& directory, NodeId node_id) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "common/crypto/node_key.h"
 #include "common/ids.h"
+#include "replication/node/io/identity.h"
 
 namespace openefs::metadata {
 
@@ -49,7 +51,9 @@ absl::StatusOr<std::string> ReadIdentityFile(const std::string& directory, const
 // Durably. A file that `from` lacks is skipped.
 absl::Status CopyIdentityFile(const std::string& from, const std::string& to,
                               const std::string& name);
-// Empty: IDENTITY is missing or damaged.
+// Null: IDENTITY is missing or damaged.
+std::unique_ptr<replication::Identity> ReadIdentity(const std::string& directory, NodeId node_id);
+// Empty: the same.
 std::string IncarnationIn(const std::string& directory, NodeId node_id);
 // The groups of which IDENTITY says that the node has a replica.
 absl::StatusOr<std::vector<GroupId>> GroupsIn(const std::string& directory, NodeId node_id);

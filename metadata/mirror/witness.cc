@@ -43,11 +43,13 @@ absl::Status WriteWitness(const NodeFiles& node, const pb::MetadataWitness& witn
 }
 
 // Once others vote, they may have replaced this replica by a new one. A damaged IDENTITY says
-// nothing about the age of its directory.
+// nothing about the age of its directory. A later recovery stands, also one of release 0.3.0.
 bool HasSeenMore(const pb::MetadataWitness& witness, const NodeFiles& node) {
-  const std::string incarnation = IncarnationIn(node.directory, node.node_id);
-  if (incarnation.empty()) return false;
-  if (incarnation != witness.incarnation()) return !witness.is_retired();
+  const auto identity = ReadIdentity(node.directory, node.node_id);
+  if (identity == nullptr) return false;
+  if (identity->incarnation() != witness.incarnation()) return !witness.is_retired();
+  const pb::GroupRebuild* const mark = identity->FindRebuild(kSystemGroup);
+  if (mark != nullptr && mark->life() > witness.life()) return false;
   const replication::DiskHistory history(LogDirectoryIn(node.directory), SystemClock::Get());
   return history.Find(witness.stamp()) == replication::DiskHistory::Finding::kLost;
 }

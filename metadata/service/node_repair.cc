@@ -43,6 +43,18 @@ bool IsOfDamage(const absl::Status& status) {
   return absl::IsDataLoss(status) || absl::IsFailedPrecondition(status) || absl::IsNotFound(status);
 }
 
+std::string DescribeFork(const DiskSurvey& survey) {
+  std::vector<std::string> mirrors;
+  for (const SurveyedDisk& disk : survey.disks()) {
+    if (disk.contradicts || &disk == survey.Newest())
+      mirrors.push_back(disk.files.mirror_directory);
+  }
+  return absl::StrCat(
+      "there are two histories: the mirror's until ", UtcText(LastWriteMs(survey.Newest()->copy)),
+      ", and the node's, which went on from an older state. To keep the node's, move ",
+      absl::StrJoin(mirrors, " and "), " away. To take the mirror's, add --force");
+}
+
 }  // namespace
 
 // ---- what is wrong
@@ -81,7 +93,7 @@ absl::StatusOr<NodeRepair> NodeRepair::Examine(NodeFiles files,
       replication::Identity::Open(LogDirectoryIn(identity), node.node_id, SystemRandom::Get()));
   repair.has_peers_ = std::ranges::any_of(
       own->members(), [](const auto& member) { return !member.second.removed(); });
-  if (!repair.has_peers_) repair.ExamineMissingChanges(survey);
+  if (!repair.has_peers_ && repair.objection_.empty()) repair.ExamineMissingChanges(survey);
   if (repair.is_lost_ || (repair.LeavesRepairToPeers() && !salvage)) return repair;
   OPENEFS_RETURN_IF_ERROR(repair.ExamineStores());
   if (is_own) OPENEFS_RETURN_IF_ERROR(repair.ExamineLog());
@@ -106,12 +118,15 @@ void NodeRepair::ExamineHistory(const DiskSurvey& survey) {
   const SurveyedDisk* const newest = survey.Newest();
   if (newest != nullptr && newest->tail.has_value() && CheckIdentityFiles(files_, copy_).ok()) {
     bool is_newer = contradiction != nullptr && Reaches(mirrored_, survey.WitnessedEnds());
-    if (const auto key = LoadNodeKey(files_.directory, files_.root_key);
-        !is_newer && bad_files_.empty() && key.ok()) {
-      const auto log = OpenOwnLog(files_, *key);
-      is_newer = log.ok() && StandingOf(OwnLogsOf(**log, files_.node_id), *newest->tail) ==
-                                 Standing::kHasLostEntries;
+    bool has_forked = survey.HasForked();
+    const auto key = LoadNodeKey(files_.directory, files_.root_key);
+    if (const auto log =
+            bad_files_.empty() && key.ok() ? OpenOwnLog(files_, *key).value_or(nullptr) : nullptr) {
+      const OwnLogs own = OwnLogsOf(*log, files_.node_id);
+      is_newer |= StandingOf(own, *newest->tail) == Standing::kHasLostEntries;
+      for (const auto& [group, end] : mirrored_) has_forked |= own(group).last_index > end;
     }
+    if (is_newer && has_forked) objection_ = DescribeFork(survey);
     if (is_newer)
       return GiveUpDirectory(
           absl::StrCat(files_.directory, " is older than its mirror in ", copy_));
@@ -133,13 +148,6 @@ void NodeRepair::ExamineMissingChanges(const DiskSurvey& survey) {
     objection_ = absl::StrCat("the disk of ", absl::StrJoin(missing, " and "),
                               " is not mounted. Mount it and repeat this command, or add --force "
                               "to give up the changes that only it has");
-  } else if (is_lost_ && survey.HasForked()) {
-    objection_ = absl::StrCat("there are two histories: the mirror's until ",
-                              UtcText(contradiction->witness->stamp().time_ms()),
-                              ", and the node's, which went on from an older state until ",
-                              UtcText(witnessed_ms_), ". To keep the node's, move ",
-                              contradiction->files.mirror_directory,
-                              " away. To take the mirror's, add --force");
   } else if (is_lost_ ? !Reaches(mirrored_, survey.WitnessedEnds()) : is_outdated_) {
     objection_ = absl::StrCat("the data disks have seen changes up to ", UtcText(witnessed_ms_),
                               " that no mirror has. Put the disk that had them at ",

@@ -226,6 +226,8 @@ class OlderMetadata(Mirrored):
             self.await_mirror("disk2")
         self.assertIn("is older than its data disks", self.await_refusal())
         self.assertIn("there are two histories", self.recover())
+        (self.mirror_of("disk2") / "WITNESS").unlink()  # the node's own log tells it too
+        self.assertIn("there are two histories", self.recover())
         return after, forked
 
     def test_of_two_histories_that_of_the_node_can_be_kept(self):
@@ -248,6 +250,25 @@ class OlderMetadata(Mirrored):
             self.lose_metadata_disk()
             self.recover()
             self.assert_all_read()
+
+    def test_a_recovery_that_knew_no_witnesses_stands(self):
+        """As one of release 0.3.0, after a downgrade."""
+        host = self.begin("disk1", "disk2")
+        with self.reporting(host, "recovered"):
+            self.write("before")
+            self.lose_metadata_disk()
+            put_back = self.keep(self.mirror_of("disk2"))
+            self.recover()
+            self.write("after")
+            host.systemctl("stop", "openefs.target")
+            put_back()
+            for path in (host.path("data/metadata/log/HISTORY"), self.mirror_of("disk1") / "WITNESS"):
+                os.remove(path)
+            host.transcript.clear()
+            host.systemctl("start", "openefs.target")
+            self.assert_all_read()
+            self.await_mirror("disk1")
+            self.assertNotIn("cluster recover", " ".join(host.transcript))
 
     def test_force_gives_up_a_disk_for_good(self):
         host = self.begin("disk1")
