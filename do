@@ -159,7 +159,7 @@ long_part() {  # PART [CTEST_ARGUMENT...]
   setup
   [[ $part != kubernetes ]] || install_missing qemu-system-x86
   [[ " packages debian13 rocksdb arm64 " != *" $part "* ]] || install_missing debootstrap file
-  [[ $part != promises ]] || install_missing btrfs-progs e2fsprogs
+  [[ " damage promises " != *" $part "* ]] || install_missing btrfs-progs e2fsprogs
   [[ $part != runbooks ]] || install_missing dbus fpart rclone
   [[ $part != s3 ]] || install_missing ceph-mon ceph-osd radosgw
   case $part in

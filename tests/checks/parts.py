@@ -60,7 +60,7 @@ LONG_RUN = [
     long_part("defaults", 50),
     long_part("hosts", 45),
     *divided("simulators", "OPENEFS_FROM={seed}", 110, cluster=(190, "cluster$|caching front-ends$")),
-    long_part("damage", 45, "OPENEFS_SEED={seed}"),
+    long_part("damage", 60, "OPENEFS_SEED={seed}"),
     long_part("promises", 35),
     long_part("runbooks", 45),
     long_part("fsck", 5),
