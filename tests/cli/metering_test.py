@@ -74,16 +74,14 @@ class Cluster(unittest.TestCase):
         request = {**cls.metric(name), **cls.this_hour(), "Period": 3600, "Statistics": ["Sum", "SampleCount", "Maximum"]}
         return (watch or cls.watch).get_metric_statistics(**{**request, **changes})["Datapoints"]
 
-
-class MeteringTest(Cluster):
     def refused(self, command, why):
         done = self.dev.run(*command.split())
         self.assertEqual(done.returncode, 1, done.stdout)
         self.assertIn(why, done.stderr)
 
-    def watch_as(self, user):
-        identity, secret = (word.split("=", 1)[1] for word in self.say("access create " + user).split()[1:])
-        return self.dev.client("cloudwatch", aws_access_key_id=identity, aws_secret_access_key=secret)
+
+class LimitsTest(Cluster):
+    """On a cluster of its own, since a minute that ends without limits changes the metrics of `filled`."""
 
     def test_limits_follow_the_cluster_unless_they_are_set(self):
         self.say("fs create limited --no-mount-targets")
@@ -223,6 +221,12 @@ class MeteringTest(Cluster):
         self.assertEqual(self.call_in_cbor("ListMetrics", [])[1], "SerializationException;Sender")
         self.assertEqual(self.call_in_cbor("PutMetricData", {})[1], "InvalidAction;Sender")
         self.assertEqual(self.call_in_cbor("ListMetrics", {}, "wrong")[1], "SignatureDoesNotMatch;Sender")
+
+
+class MeteringTest(Cluster):
+    def watch_as(self, user):
+        identity, secret = (word.split("=", 1)[1] for word in self.say("access create " + user).split()[1:])
+        return self.dev.client("cloudwatch", aws_access_key_id=identity, aws_secret_access_key=secret)
 
     def test_utilization_by_metric_math(self):
         def query(name, metric, stat):
