@@ -24,20 +24,20 @@ std::string DataDirectoryOf(const NodeFiles& files) {
   return std::filesystem::path(files.mirror_directory).parent_path();
 }
 
-// `has_found_copy` is shared by the disks.
-SurveyedDisk LookAtDisk(const NodeFiles& files, SurveyTime mount_deadline,
-                        std::atomic<bool>& has_found_copy) {
-  constexpr std::chrono::milliseconds kLookAgain(50);
+// The first disk with a copy stops `found_copy`, and so the wait for the others.
+SurveyedDisk LookAtDisk(const NodeFiles& files, SurveyTime mount_deadline, StopSignal& found_copy) {
+  constexpr int64_t kLookAgainMs = 50;
   SurveyedDisk disk{.files = files, .is_mounted = HasMirrorDisk(files)};
-  while (!disk.is_mounted && !has_found_copy && std::chrono::steady_clock::now() < mount_deadline) {
-    std::this_thread::sleep_for(kLookAgain);
+  while (!disk.is_mounted && !found_copy.Stopped() &&
+         std::chrono::steady_clock::now() < mount_deadline) {
+    found_copy.Sleep(kLookAgainMs);
     disk.is_mounted = HasMirrorDisk(files);
   }
   disk.is_apart = VolumeIdOf(DataDirectoryOf(files)) != VolumeIdOf(files.directory);
   disk.witness = ReadWitness(files);
   disk.contradicts = disk.witness.has_value() && HasSeenMore(*disk.witness, files);
   disk.copy = FindMirrorCopy(files).value_or("");
-  if (disk.is_apart && !disk.copy.empty()) has_found_copy = true;
+  if (disk.is_apart && !disk.copy.empty()) found_copy.Stop();
   return disk;
 }
 
@@ -73,7 +73,7 @@ DiskSurvey::DiskSurvey(const NodeFiles& node, const std::vector<std::string>& da
     disks_.push_back({.files = files});
     readers_.emplace_back(
         [this, files, mount_deadline, look = std::move(look), tail = std::move(tail)]() mutable {
-          const SurveyedDisk disk = LookAtDisk(files, mount_deadline, has_found_copy_);
+          const SurveyedDisk disk = LookAtDisk(files, mount_deadline, found_copy_);
           look.set_value(disk);
           tail.set_value(ReadTailOfDisk(disk));
         });

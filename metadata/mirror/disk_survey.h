@@ -1,7 +1,6 @@
 // What the data disks of a host say about its metadata node, while that node does not run.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -9,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "common/stop_signal.h"
 #include "metadata/mirror/copy_history.h"
 #include "metadata/mirror/node_files.h"
 #include "proto/mirror.pb.h"
@@ -50,7 +50,7 @@ class DiskSurvey {
 
  private:
   std::vector<SurveyedDisk> disks_;
-  std::atomic<bool> has_found_copy_ = false;
+  StopSignal found_copy_;
   std::vector<std::jthread> readers_;
 };
 

@@ -1,8 +1,7 @@
 #include "metadata/mirror/mirror.h"
 
 #include <algorithm>
-#include <chrono>
-#include <thread>
+#include <optional>
 #include <tuple>
 
 #include "common/log.h"
@@ -48,8 +47,9 @@ void Mirror::AwaitCopy(int64_t timeout_ms) const {
            (!all[target_].problem.ok() && std::ranges::none_of(all, may_follow));
   };
   const int64_t end_ms = source_.clock->MonotonicMs() + timeout_ms;
-  while (!is_settled() && source_.clock->MonotonicMs() < end_ms)
-    std::this_thread::sleep_for(std::chrono::milliseconds(kMirrorStartingMs));
+  while (!is_settled() && source_.clock->MonotonicMs() < end_ms) {
+    if (!tender_.signal()->Sleep(kMirrorStartingMs)) return;
+  }
 }
 
 void Mirror::Stop() {

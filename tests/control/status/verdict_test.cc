@@ -151,9 +151,8 @@ struct Scene : Observation {
     metadata_nodes[1].set_free_bytes(600);
     data_nodes[4].add_disks(first);
     data_nodes[5].add_disks(second);
-    auto& mirror = *metadata_nodes[1].mutable_mirror();
-    mirror.set_state(pb::MetadataNodeStatus::Mirror::FOLLOWING);
-    mirror.set_shares_volume(std::string(metadata) == second);
+    metadata_nodes[1].mutable_mirror()->set_state(pb::MetadataNodeStatus::Mirror::FOLLOWING);
+    metadata_nodes[1].mutable_mirror()->set_shares_volume(std::string(metadata) == second);
     return *this;
   }
   Scene& AddStandbys(int count) {
