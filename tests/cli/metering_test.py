@@ -101,6 +101,12 @@ class LimitsTest(Cluster):
         self.refused("fs update limited --throughput-mode provisioned --provisioned-mibps 9 --highest-mibps 0.5", "HighestMibps")
         self.assertEqual(self.ask("fs describe limited")["ThroughputMode"], "elastic")
 
+
+class MeteringTest(Cluster):
+    def watch_as(self, user):
+        identity, secret = (word.split("=", 1)[1] for word in self.say("access create " + user).split()[1:])
+        return self.dev.client("cloudwatch", aws_access_key_id=identity, aws_secret_access_key=secret)
+
     def test_describe_says_when_a_limit_slows_a_file_system(self):
         def mount(arguments):
             address = self.ask("fs create " + arguments)["MountTargets"][0]["IpAddress"]
@@ -221,12 +227,6 @@ class LimitsTest(Cluster):
         self.assertEqual(self.call_in_cbor("ListMetrics", [])[1], "SerializationException;Sender")
         self.assertEqual(self.call_in_cbor("PutMetricData", {})[1], "InvalidAction;Sender")
         self.assertEqual(self.call_in_cbor("ListMetrics", {}, "wrong")[1], "SignatureDoesNotMatch;Sender")
-
-
-class MeteringTest(Cluster):
-    def watch_as(self, user):
-        identity, secret = (word.split("=", 1)[1] for word in self.say("access create " + user).split()[1:])
-        return self.dev.client("cloudwatch", aws_access_key_id=identity, aws_secret_access_key=secret)
 
     def test_utilization_by_metric_math(self):
         def query(name, metric, stat):
