@@ -13,6 +13,7 @@
 #include "control/records/typed_records.h"
 #include "control/repository/config.h"
 #include "proto/backup.pb.h"
+#include "control/object_store/rule_notices.h"
 
 namespace openefs::control {
 namespace {
@@ -67,21 +68,8 @@ absl::Status CheckKeepsRecoveryPoints(metadata::RecordStore& records, const Stor
 absl::StatusOr<std::vector<std::string>> CheckStoreRules(const StoreAccess& access) {
   OPENEFS_ASSIGN_OR_RETURN(const auto store,
                            ConnectToStore(access, std::make_shared<StopSignal>()));
-  std::vector<std::string> notices;
-  const absl::StatusOr<std::string> expiry = DescribeStoreExpiry(*store);
-  if (!expiry.ok()) {
-    notices.push_back(absl::StrCat("The bucket's lifecycle rules cannot be read (",
-                                   expiry.status().message(),
-                                   "). A rule that expires or archives objects destroys backups."));
-  } else if (!expiry->empty()) {
-    return absl::FailedPreconditionError(*expiry + ", which would destroy backups: remove it");
-  }
-  if (store->KeepsDeletedObjects("packs/").value_or(false)) {
-    notices.emplace_back(
-        "The bucket keeps every version, so deleted backups will take space for good. Let "
-        "noncurrent versions and delete markers expire.");
-  }
-  return notices;
+  return NoticesOnRules({.expiry = DescribeStoreExpiry(*store),
+ .keeps_deleted = store->KeepsDeletedObjects("packs/").value_or(false), .destroyed = "backups", .deleted = "backups"});
 }
 
 absl::StatusOr<std::string> DescribeStoreExpiry(ObjectStore& store) {

@@ -18,6 +18,7 @@
 #include "control/records/typed_records.h"
 #include "control/scheduler/fence.h"
 #include "metadata/secrets/bucket_record.h"
+#include "control/object_store/rule_notices.h"
 
 namespace openefs::control {
 namespace {
@@ -198,21 +199,8 @@ absl::Status RegisterBucket(metadata::RecordStore& records, const pb::BucketReco
 
 // Returns what could not be checked, or only costs money.
 absl::StatusOr<std::vector<std::string>> CheckBucketRules(ObjectStore& store) {
-  std::vector<std::string> notices;
-  const absl::StatusOr<std::string> expiry = store.DescribeExpiry(kColdObjects);
-  if (!expiry.ok()) {
-    notices.push_back(absl::StrCat("The bucket's lifecycle rules cannot be read (",
-                                   expiry.status().message(),
-                                   "). A rule that expires or archives objects destroys files."));
-  } else if (!expiry->empty()) {
-    return absl::FailedPreconditionError(*expiry + ", which would destroy files: remove it");
-  }
-  if (store.KeepsDeletedObjects(kDataObjects).value_or(false)) {
-    notices.emplace_back(
-        "The bucket keeps every version, so deleted objects will take space for good. Let "
-        "noncurrent versions and delete markers expire.");
-  }
-  return notices;
+  return NoticesOnRules({.expiry = store.DescribeExpiry(kColdObjects),
+ .keeps_deleted = store.KeepsDeletedObjects(kDataObjects).value_or(false), .destroyed = "files", .deleted = "objects"});
 }
 
 }  // namespace
