@@ -10,10 +10,10 @@
 #include "common/return_if_error.h"
 #include "control/backup/record_keys.h"
 #include "control/backup_engine/store_marks_layout.h"
+#include "control/object_store/rule_notices.h"
 #include "control/records/typed_records.h"
 #include "control/repository/config.h"
 #include "proto/backup.pb.h"
-#include "control/object_store/rule_notices.h"
 
 namespace openefs::control {
 namespace {
@@ -69,7 +69,9 @@ absl::StatusOr<std::vector<std::string>> CheckStoreRules(const StoreAccess& acce
   OPENEFS_ASSIGN_OR_RETURN(const auto store,
                            ConnectToStore(access, std::make_shared<StopSignal>()));
   return NoticesOnRules({.expiry = DescribeStoreExpiry(*store),
- .keeps_deleted = store->KeepsDeletedObjects("packs/").value_or(false), .destroyed = "backups", .deleted = "backups"});
+                         .keeps_deleted = store->KeepsDeletedObjects("packs/").value_or(false),
+                         .destroyed = "backups",
+                         .deleted = "backups"});
 }
 
 absl::StatusOr<std::string> DescribeStoreExpiry(ObjectStore& store) {

@@ -14,11 +14,11 @@
 #include "control/bucket/bucket_records.h"
 #include "control/bucket/object_comparison.h"
 #include "control/bucket/object_format.h"
+#include "control/object_store/rule_notices.h"
 #include "control/object_store/s3_lifecycle.h"
 #include "control/records/typed_records.h"
 #include "control/scheduler/fence.h"
 #include "metadata/secrets/bucket_record.h"
-#include "control/object_store/rule_notices.h"
 
 namespace openefs::control {
 namespace {
@@ -200,7 +200,9 @@ absl::Status RegisterBucket(metadata::RecordStore& records, const pb::BucketReco
 // Returns what could not be checked, or only costs money.
 absl::StatusOr<std::vector<std::string>> CheckBucketRules(ObjectStore& store) {
   return NoticesOnRules({.expiry = store.DescribeExpiry(kColdObjects),
- .keeps_deleted = store.KeepsDeletedObjects(kDataObjects).value_or(false), .destroyed = "files", .deleted = "objects"});
+                         .keeps_deleted = store.KeepsDeletedObjects(kDataObjects).value_or(false),
+                         .destroyed = "files",
+                         .deleted = "objects"});
 }
 
 }  // namespace

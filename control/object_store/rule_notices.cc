@@ -7,10 +7,9 @@ namespace openefs::control {
 absl::StatusOr<std::vector<std::string>> NoticesOnRules(const StoreRules& rules) {
   std::vector<std::string> notices;
   if (!rules.expiry.ok()) {
-    notices.push_back(absl::StrCat("The bucket's lifecycle rules cannot be read (",
-                                   rules.expiry.status().message(),
-                                   "). A rule that expires or archives objects destroys ",
-                                   rules.destroyed, "."));
+    notices.push_back(absl::StrCat(
+        "The bucket's lifecycle rules cannot be read (", rules.expiry.status().message(),
+        "). A rule that expires or archives objects destroys ", rules.destroyed, "."));
   } else if (!rules.expiry->empty()) {
     return absl::FailedPreconditionError(
         absl::StrCat(*rules.expiry, ", which would destroy ", rules.destroyed, ": remove it"));
