@@ -50,6 +50,10 @@ class HealthChecks {
   void CheckMountAddresses();
   void CheckOpenFileSystems();
 
+  // mount_checks.cc
+  void CheckSourcePorts();
+  void CheckRefusedMounts();
+
   // zone_checks.cc
   void CheckZones();
 

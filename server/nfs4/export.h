@@ -53,6 +53,7 @@ struct Export {
   bool may_write = true;                     // names, attributes and data
   bool may_be_root = true;                   // otherwise user 0 and group 0 are nobody
   std::string reason;                        // of what it allows: one line for the log
+  std::string remedy;                        // the command that would let a refused client mount
   DataKey data_key = nullptr;                // of its blobs
   std::string zone;                          // of its blobs; empty: all
   bool has_lifecycle = false;                // a policy moves its files to colder classes

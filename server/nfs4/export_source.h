@@ -17,9 +17,10 @@ namespace openefs::nfs4 {
 // How a connection has come and what its client has proven. The same for as long as it lasts; what
 // follows from it may change.
 struct Arrival {
-  std::string address;  // the one of ours
-  std::string peer;     // the client's
-  bool secure = false;  // over TLS
+  std::string address;     // the one of ours
+  std::string peer;        // the client's
+  bool secure = false;     // over TLS
+  uint16_t peer_port = 0;  // 0: not known yet
 
   // What the client's certificate has said; empty: nothing. It holds for one file system, also if
   // the address leads to another one by now.
@@ -40,6 +41,9 @@ class ExportSource {
 
   // Whether `peer` may connect to `address` at all. An error says why not, for the log.
   virtual absl::Status Accept(const Arrival& arrival) const = 0;
+
+  // The id of the file system to which an address of ours leads, for people. Empty: none.
+  virtual std::string FileSystemAt(const std::string& /*address*/) const { return ""; }
 
   // Fills in how a client begins, before its first request: nothing, if in clear text; otherwise by
   // TLS, with the certificate that it has shown (DER; empty: none). `arrival` lives until the end.

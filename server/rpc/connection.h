@@ -108,6 +108,7 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
   struct Route {
     std::string address;  // where the client wanted to go
     std::string client;
+    uint16_t client_port = 0;
   };
   struct TlsProbe {
     uint32_t xid = 0;

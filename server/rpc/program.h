@@ -56,6 +56,8 @@ class ConnectionState {
   // Set before Program::Identify: its TLS began with a probe (RFC 9289), so the RPC client itself
   // is the peer, not a tunnel.
   bool upgraded = false;
+  // Set before Program::Identify: the client's port, or the one that its balancer names.
+  uint16_t peer_port = 0;
   // Set when the peer has introduced itself as a proxy on the RPC client's host.
   bool proxied = false;
 
