@@ -1,6 +1,5 @@
 """Whole files by name over one session of tests/harness/nfs_client.py, and what the server says when it refuses."""
 
-import socket
 import struct
 
 import dev
@@ -63,7 +62,7 @@ class TlsClient(Client):
     """It begins with the handshake, as stunnel does, and has no session until `create_session`."""
 
     def __init__(self, address, port, context):
-        self.use(context.wrap_socket(socket.create_connection((address, port), timeout=15)))
+        self.use(context.wrap_socket(nfs_client.connect_privileged((address, port), 15)))
 
 
 def mount(address, port, source=""):

@@ -5,13 +5,11 @@ usage: tunnel_test.py OPENEFS_BINARY
 """
 
 import contextlib
-import itertools
 import json
 import os
 import pathlib
 import re
 import signal
-import socket
 import struct
 import subprocess
 import sys
@@ -20,10 +18,10 @@ import unittest
 
 import dev
 import nfs
+import nfs_client
 
 ACCESS = 13
 MOUNT_ONLY = {"Statement": {"Effect": "Allow", "Resource": "*", "Action": ["openefs:ClientTunnel", "elasticfilesystem:Client*"]}}
-SOURCE_PORTS = itertools.count(700)
 
 
 class Kernel(nfs.Client):
@@ -35,7 +33,7 @@ class Kernel(nfs.Client):
         self.create_session()
 
     def connect(self):
-        self.use(socket.create_connection(self.entrance, timeout=dev.PATIENCE_S, source_address=("", next(SOURCE_PORTS))))
+        self.use(nfs_client.connect_privileged(self.entrance, dev.PATIENCE_S))
 
 
 def ports_of_relay():

@@ -4,11 +4,15 @@
 `Session`, which sends each request once.
 """
 
+import errno
 import hashlib
 import io
+import os
+import random
 import socket
 import struct
 import time
+import unittest
 import uuid
 
 OK, NOENT, IO, ACCESS, NOSPC, ROFS, DQUOT, STALE = 0, 2, 5, 13, 28, 30, 69, 70
@@ -19,6 +23,7 @@ CURRENT = struct.pack(">I12x", 1)  # the stateid of the OPEN before (RFC 8881 16
 IO_BYTES = 1 << 17
 LAST_FRAGMENT = 1 << 31
 RETRY_S = 0.1
+PRIVILEGED_PORTS = range(512, 1024)
 
 
 def u32(*values):
@@ -64,6 +69,34 @@ def channel(io_bytes):
     return u32(0, 2 * io_bytes, 2 * io_bytes, 4096, 16, 1, 0)
 
 
+def connect_privileged(server, timeout_s, source=""):
+    """A connection from a port below 1024, as Linux makes it. From any port if this user may bind none, or all are taken.
+
+    With SO_REUSEADDR a port serves one connection to each server, and one in TIME_WAIT is free again.
+    """
+    family, kind, _, _, to = socket.getaddrinfo(*server, type=socket.SOCK_STREAM)[0]
+    for port in random.SystemRandom().sample(PRIVILEGED_PORTS, 64):
+        connection = socket.socket(family, kind)
+        try:
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            connection.settimeout(timeout_s)
+            connection.bind((source, port))
+            connection.connect(to)
+            return connection
+        except OSError as error:
+            connection.close()
+            if error.errno == errno.EACCES:
+                break
+            if error.errno not in (errno.EADDRINUSE, errno.EADDRNOTAVAIL):
+                raise
+    return connect_unprivileged(server, timeout_s, source)
+
+
+def connect_unprivileged(server, timeout_s, source=""):
+    """A connection as any user can make it, and as Linux does with `noresvport`."""
+    return socket.create_connection(server, timeout_s, (source, 0) if source else None)
+
+
 def nfs_null(host, port):
     """Calls NFS's NULL procedure and returns the reply's accept state (0 is success)."""
     call = u32(7, 0, 2, 100003, 4, 0, 0, 0, 0, 0)
@@ -80,6 +113,7 @@ class Session:
     session_flags = 0
     io_bytes = IO_BYTES
     credentials = AS_ROOT
+    privileged = True  # its source port
     source, timeout_s = "", 60
     connection, xid = None, 0
 
@@ -103,7 +137,7 @@ class Session:
         return self
 
     def connect(self):
-        self.use(socket.create_connection(self.server, self.timeout_s, (self.source, 0) if self.source else None))
+        self.use((connect_privileged if self.privileged else connect_unprivileged)(self.server, self.timeout_s, self.source))
 
     def use(self, connection):
         """Goes on over this socket, which may be one with TLS."""
@@ -147,6 +181,9 @@ class Session:
         self.send_record(header + opaque(b"") + u32(self.minor_version, len(operations)) + b"".join(operations))
         reply = self.receive_record()
         assert reply[:24] == u32(self.xid, 1, 0, 0, 0, 0), f"RPC reply {reply[:24].hex()}"
+        is_mount_refused = reply[36:44] == u32(42, ACCESS)
+        if is_mount_refused and self.privileged and os.geteuid() != 0 and self.connection.getsockname()[1] not in PRIVILEGED_PORTS:
+            raise unittest.SkipTest("the mount may need a privileged source port, which this user cannot bind")
         return int.from_bytes(reply[24:28], "big"), reply[36:]
 
     def must(self, *operations):
