@@ -28,6 +28,7 @@ struct FsSettings {
   std::optional<bool> back_after_access;
   std::string deletion_protection;  // "on" or "off"
   std::string user_groups;          // the same
+  std::string source_ports;         // "privileged" or "any"
 };
 void AddFsSettingsOptions(CLI::App& command, FsSettings* settings);
 

@@ -10,8 +10,9 @@ namespace openefs::policy {
 struct MountRights {
   bool mount = false;  // and read
   bool write = false;
-  bool root = false;   // else user 0 is nobody
-  std::string reason;  // one line for the log
+  bool root = false;        // else user 0 is nobody
+  std::string reason;       // one line for the log
+  std::string remedy = {};  // the command that would let a refused client mount
 };
 
 // `mount` is everything about the connection but the action.

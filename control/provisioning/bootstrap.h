@@ -20,6 +20,7 @@ struct BootstrapOptions {
   int data_nodes = 6;            // how many must have registered first
   int64_t patience_ms = 60'000;  // for all of it
   KeySource keys;
+  bool any_source_port = false;  // of the first file system
 };
 
 // The first step of it, which data nodes need before they can register: the cluster's id and

@@ -90,7 +90,8 @@ absl::StatusOr<pb::FileSystem> BeginFileSystems(metadata::MetadataClient& client
                                                 const pb::ClusterState& state,
                                                 const KeySource& keys, const Clock& clock,
                                                 RandomSource& random,
-                                                const std::shared_ptr<StopSignal>& signal) {
+                                                const std::shared_ptr<StopSignal>& signal,
+                                                bool /*any_source_port*/) {
   if (absl::Status made = DefinePlacementGroups(client, state, {}, signal); !made.ok()) return made;
   metadata::RecordStore records(&client, signal);
   if (absl::Status checked = CheckKeys(records, keys); !checked.ok()) return checked;

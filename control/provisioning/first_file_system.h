@@ -39,6 +39,7 @@ struct KeySource {
 absl::StatusOr<pb::FileSystem> BeginFileSystems(
     metadata::MetadataClient& client, const pb::ClusterState& state, const KeySource& keys,
     const Clock& clock, RandomSource& random,
-    const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>());
+    const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>(),
+    bool any_source_port = false);
 
 }  // namespace openefs::control
