@@ -168,6 +168,8 @@ inline std::string AddedSubnets() { return "added-subnets"; }
 
 // EfsSettings; none: all defaults.
 inline std::string Settings() { return "settings"; }
+// RefusedPlainRequest.
+inline std::string RefusedPlainRequest() { return "refused-plain-request"; }
 // Id of the file system that front-ends serve at the addresses that they are configured with.
 inline std::string FirstFileSystem() { return "first-file-system"; }
 // How many hosts a new cluster waits for until it makes that one, as text.

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "cli/connection/cluster_connection.h"
 #include "common/crypto/root_key.h"
@@ -34,6 +35,10 @@ class EfsCalls {
   absl::StatusOr<boost::json::object> Call(const std::string& action,
                                            const boost::json::object& members);
 
+  // Runs `steps`, and stores what their calls have changed in one commit, or nothing after an
+  // error. `steps` runs again if others were faster. Only Call and ReadFileSystem see its changes.
+  absl::Status Atomically(absl::FunctionRef<absl::Status(control::Draft&)> steps);
+
   // All items of a describing action, whose answer has them under `list`, page after page.
   absl::StatusOr<boost::json::array> List(const std::string& action, const std::string& list,
                                           boost::json::object members);
@@ -59,7 +64,10 @@ class EfsCalls {
  private:
   EfsCalls(ClusterConnection cluster, control::Network network, std::string account);
 
+  struct Procedure;
+
   ClusterConnection cluster_;
+  Procedure* procedure_ = nullptr;  // within Atomically
   metadata::RecordStore records_;
   const control::Network network_;
   const std::string account_;

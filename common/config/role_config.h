@@ -99,6 +99,7 @@ struct RoleConfig {
   std::vector<SubnetConfig> subnets;  // where mount targets get their addresses
   // Further names or addresses in the API's certificate, such as that of a load balancer.
   std::vector<std::string> api_names;
+  std::vector<std::string> api_proxies;  // ranges of addresses whose X-Forwarded-* fields count
   ApiLimits api_limits;
   // metadata, frontend: the same on all of them.
   int64_t lease_seconds = 60;

@@ -26,6 +26,9 @@ struct Request {
   bool via_tunnel = false;  // of a mount: it needs kClientTunnel too
   // The resource does not exist. Conditions on its tags then count in the caller's favour.
   bool is_missing = false;
+  // A call of the API over loopback. For the statements of a file system's policy that also cover
+  // mounts, it counts as secure: they are written to keep files off the network.
+  bool via_loopback = false;
 };
 
 // What a policy is attached to, which decides what it may contain.

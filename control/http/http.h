@@ -14,8 +14,10 @@ struct HttpRequest {
   // In the order of their arrival; names in lower case, values without spaces around them.
   std::vector<std::pair<std::string, std::string>> headers;
   std::string body;
-  std::string client;    // IP address
-  bool exposed = false;  // it came from another host without TLS
+  std::string client;    // IP address; behind a declared proxy, the one that the proxy names
+  bool secure = false;   // the client has used TLS
+  bool proxied = false;  // it came through a declared proxy
+  bool exposed = false;  // the client has used neither TLS nor loopback
 
   // Null: there is none. The first one of several.
   const std::string* Header(const std::string& lower_case_name) const;

@@ -54,6 +54,7 @@ struct HttpServerOptions {
   std::vector<std::string> addresses;  // IP addresses, at least one
   uint16_t port = 0;                   // 0: any; the same on all addresses
   HttpLimits limits;
+  std::vector<std::string> proxies = {};  // ranges of addresses whose X-Forwarded-* fields count
 };
 
 class HttpServer {

@@ -1,5 +1,6 @@
 #include "control/records/draft.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <google/protobuf/io/coded_stream.h>
@@ -17,6 +18,8 @@ constexpr int kMaxAttempts = 200;
 // room.
 constexpr size_t kMaxRecordBytes = size_t{63} << 10;
 
+constexpr uint64_t kUnstoredRevision = UINT64_MAX;
+
 }  // namespace
 
 void Draft::Fail(absl::Status status) {
@@ -29,9 +32,17 @@ metadata::Record Draft::FindRecord(const std::string& key) {
     Fail(record.status());
     return {};
   }
-  change_.If(*record);
-  return *std::move(record);
+  conditions_.emplace(key, record->revision);
+  const auto own = written_.find(key);
+  if (own == written_.end()) return *std::move(record);
+  return {key, own->second ? kUnstoredRevision : 0, own->second.value_or("")};
 }
+
+void Draft::Write(const std::string& key, std::optional<std::string> value) {
+  if (written_.insert_or_assign(key, std::move(value)).second) order_.push_back(key);
+}
+
+bool Draft::Creates(const std::string& key) const { return std::ranges::count(created_, key) > 0; }
 
 std::vector<metadata::Record> Draft::Look(const std::vector<std::string>& keys) {
   auto records = records_.Read(keys);
@@ -77,17 +88,33 @@ void Draft::PutText(const std::string& key, std::string text) {
         absl::StrCat("The tags, policy and rules of a resource may take ", kMaxRecordBytes,
                      " bytes together; these take ", text.size(), ".")));
   }
-  change_.Put(key, std::move(text));
+  Write(key, std::move(text));
 }
 
 absl::StatusOr<bool> Draft::Commit() {
+  absl::StatusOr<bool> is_stored = Store();
+  if (!is_stored.value_or(false)) return is_stored;
+  for (const std::function<void()>& work : std::exchange(after_commit_, {})) work();
+  return true;
+}
+
+absl::StatusOr<bool> Draft::Store() {
   if (!status_.ok()) return status_;
-  if (change_.operation().changes().empty()) return true;
-  absl::StatusOr<bool> changed = records_.Change(change_);
+  if (written_.empty()) return true;
+  metadata::RecordChange change;
+  for (const auto& [key, revision] : conditions_) change.If(key, revision);
+  for (const std::string& key : order_) {
+    if (const std::optional<std::string>& value = written_.at(key)) {
+      change.Put(key, *value);
+    } else {
+      change.Remove(key);
+    }
+  }
+  absl::StatusOr<bool> changed = records_.Change(change);
   if (!changed.ok() || *changed || created_.empty()) return changed;
   // A change whose answer got lost is made again, and is refused if somebody has gone on from
   // there. It went through the first time if there is what nobody else can have created.
-  const absl::StatusOr<metadata::Record> created = records_.Read(created_);
+  const absl::StatusOr<metadata::Record> created = records_.Read(created_.back());
   if (!created.ok()) return created.status();
   return created->revision != 0;
 }

@@ -2,7 +2,11 @@
 // be. If others were faster it decides anew, for any number of API servers are asked at once.
 #pragma once
 
+#include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,7 +29,7 @@ class Draft {
   bool again() const { return again_; }
 
   // Nothing: there is no such record. What was found, or was not there, must still be so when the
-  // change is made.
+  // change is made. What this draft has written down is found as if it were stored.
   template <typename Message>
   std::optional<Message> Find(const std::string& key) {
     return Parse<Message>(FindRecord(key));
@@ -33,7 +37,8 @@ class Draft {
   // Of records that hold an id or a key. Empty: there is none.
   std::string FindText(const std::string& key) { return FindRecord(key).value; }
 
-  // Without consequences for the change. The limits are those of the record store.
+  // Of the stored records, and without consequences for the change. The limits are those of the
+  // record store.
   std::vector<metadata::Record> Look(const std::vector<std::string>& keys);
   metadata::RecordStore::Page List(const std::string& prefix, const std::string& after,
                                    uint32_t limit);
@@ -55,18 +60,22 @@ class Draft {
   void PutText(const std::string& key, std::string text);
   // The same where nothing may be yet.
   void AddText(const std::string& key, std::string text) {
-    change_.If(key, 0);
+    conditions_.emplace(key, 0);
     PutText(key, std::move(text));
   }
-  void Remove(const std::string& key) { change_.Remove(key); }
+  void Remove(const std::string& key) { Write(key, std::nullopt); }
 
   // A record whose key contains an id that was drawn for this request.
   template <typename Message>
   void Create(const std::string& key, const Message& message) {
-    created_ = key;
-    change_.If(key, 0);
+    created_.push_back(key);
+    conditions_.emplace(key, 0);
     Put(key, message);
   }
+  bool Creates(const std::string& key) const;
+
+  // Work that must not begin before the records are stored. A successful Commit runs it.
+  void AfterCommit(std::function<void()> work) { after_commit_.push_back(std::move(work)); }
 
   // All has happened, or nothing and false: decide anew. FAILED_PRECONDITION: a record would
   // become too large. Otherwise as the record store.
@@ -76,12 +85,17 @@ class Draft {
 
  private:
   metadata::Record FindRecord(const std::string& key);
+  void Write(const std::string& key, std::optional<std::string> value);
+  absl::StatusOr<bool> Store();
   void Fail(absl::Status status);
 
   metadata::RecordStore& records_;
   const bool again_;
-  metadata::RecordChange change_;
-  std::string created_;
+  std::set<std::pair<std::string, uint64_t>> conditions_;      // keys and their revisions
+  std::map<std::string, std::optional<std::string>> written_;  // nothing: removed
+  std::vector<std::string> order_;                             // of the keys of `written_`
+  std::vector<std::string> created_;
+  std::vector<std::function<void()>> after_commit_;
   absl::Status status_;
 };
 

@@ -29,6 +29,7 @@ class DataKeys;
 namespace openefs::control {
 
 class ClusterMonitor;
+class Draft;
 
 // Whose credentials signed the request.
 struct Caller {
@@ -38,6 +39,7 @@ struct Caller {
   std::string address{};   // IP
   std::string role{};      // instead of `user`
   std::string policy{};    // of the access key; empty: it has none
+  bool secure = true;      // its request came over TLS, or over no connection at all
 };
 
 // The one network of a cluster, as its configuration describes it (design: EC2's describe calls
@@ -86,6 +88,9 @@ struct ApiRequest {
   std::map<std::string, std::string> path;        // parameters of the URI, decoded
   std::multimap<std::string, std::string> query;  // decoded
   boost::json::object body;                       // empty where there was none
+  // Set for a step of a procedure (control/api/efs/procedure.h): the action reads and writes
+  // there, and commits nothing.
+  Draft* procedure = nullptr;
 };
 
 struct ApiError {

@@ -60,9 +60,10 @@ struct Observation {
   std::string open_file_system;                 // the first, if it admits any root
   std::set<std::string> open_at_mount_targets;  // some file systems that admit any root there
   pb::EfsNetwork network;
-  std::vector<pb::EfsFileSystem> with_unchosen_ports;   // some of earlier releases that take any
-  std::vector<pb::EfsMountTarget> conflicting_targets;  // some whose addresses others have
-  std::map<calls::NodeName, std::string> directories;   // as recorded; may be empty
+  std::vector<pb::EfsFileSystem> with_unchosen_ports;    // some of earlier releases that take any
+  std::vector<pb::EfsMountTarget> conflicting_targets;   // some whose addresses others have
+  std::map<calls::NodeName, std::string> directories;    // as recorded; may be empty
+  std::optional<pb::RefusedPlainRequest> plain_request;  // unset: none is recent
   bool sends_notices = false;
   std::map<std::string, std::string> notice_errors;  // by channel
   RootKeyState root_key;

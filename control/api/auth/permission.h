@@ -37,6 +37,9 @@ policy::Request PolicyRequestOf(const Caller& caller, const AccessCheck& check);
 std::optional<Permission> FindDenied(const Caller& caller, const std::string& key_policy,
                                      const AccessChecks& checks);
 
+// In the words of AWS, and which statement has decided.
+std::string DenialText(const Permission& permission);
+
 // A policy that limits a key by tags cannot match a resource that is gone, but its holder must
 // learn that a deletion is complete. Returns `check.if_missing` if only such conditions deny it.
 std::optional<ApiResult> AnswerForMissing(const Caller& caller, const std::string& key_policy,

@@ -17,15 +17,15 @@ ApiResult RunAction(const ApiRequest& request, const char* members, Meaning acti
 
 ApiResult RunAction(const ApiRequest& request, const Input& input, const std::string& fresh_id,
                     Meaning action, uint64_t cluster_time_ms) {
+  const auto run = [&](Draft& records) {
+    return action({request.services, request.caller, input, records, fresh_id, cluster_time_ms});
+  };
+  if (request.procedure != nullptr) return run(*request.procedure);
   ApiResult result;
-  std::function<void()> after_commit;
   const absl::Status status = Decide(request.services.records, [&](Draft& records) {
-    after_commit = nullptr;
-    result = action({request.services, request.caller, input, records, fresh_id, &after_commit,
-                     cluster_time_ms});
+    result = run(records);
     return std::holds_alternative<ApiReply>(result);
   });
-  if (status.ok() && std::holds_alternative<ApiReply>(result) && after_commit) after_commit();
   return status.ok() ? std::move(result) : ErrorOf(status);
 }
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -20,8 +19,6 @@ struct Call {
   Draft& records;
   // For whatever the request creates, the same when it is decided anew. In EFS 17 hex digits.
   const std::string& fresh_id;
-  // The action may leave work here that must not begin before its records are stored.
-  std::function<void()>* after_commit = nullptr;
   uint64_t cluster_time_ms = 0;  // only in actions of AWS Backup
 };
 

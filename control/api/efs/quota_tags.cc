@@ -22,12 +22,13 @@ std::optional<ApiError> CheckQuotaTag(const Call& call, const std::string& key,
 }
 
 void ApplyQuotaTagsAfterCommit(const Call& call, const pb::EfsAccessPoint& access_point) {
-  if (call.after_commit == nullptr || !AnyPositive(LimitOfTags(access_point.tags()))) return;
+  if (!AnyPositive(LimitOfTags(access_point.tags()))) return;
   const auto file_system = FindFileSystem(call, access_point.file_system());
   if (!file_system) return;
-  *call.after_commit = [client = &call.services.metadata, fs = file_system->fs_id(), access_point] {
-    ApplyQuotaTags(*client, fs, access_point).IgnoreError();  // the job tries again
-  };
+  call.records.AfterCommit(
+      [client = &call.services.metadata, fs = file_system->fs_id(), access_point] {
+        ApplyQuotaTags(*client, fs, access_point).IgnoreError();  // the job tries again
+      });
 }
 
 }  // namespace openefs::control::efs

@@ -28,6 +28,11 @@ std::optional<pb::EfsMountTarget> FindMountTarget(const Call& call, const std::s
   return call.records.Find<pb::EfsMountTarget>(efs_keys::MountTarget(call.caller.account, id));
 }
 
+bool IsAvailable(const Call& call, const pb::EfsFileSystem& file_system) {
+  return file_system.state() == pb::EFS_AVAILABLE ||
+         call.records.Creates(efs_keys::FileSystem(file_system.account(), file_system.id()));
+}
+
 void Store(const Call& call, const pb::EfsFileSystem& file_system) {
   call.records.Put(efs_keys::FileSystem(file_system.account(), file_system.id()), file_system);
 }

@@ -17,6 +17,9 @@ std::optional<pb::EfsFileSystem> FindFileSystem(const Call& call, const std::str
 std::optional<pb::EfsAccessPoint> FindAccessPoint(const Call& call, const std::string& id_or_arn);
 std::optional<pb::EfsMountTarget> FindMountTarget(const Call& call, const std::string& id);
 
+// Whether it takes changes: it is available, or the same procedure creates it.
+bool IsAvailable(const Call& call, const pb::EfsFileSystem& file_system);
+
 // Instead of the one that was found.
 void Store(const Call& call, const pb::EfsFileSystem& file_system);
 void Store(const Call& call, const pb::EfsAccessPoint& access_point);

@@ -26,6 +26,7 @@ ApiResult DescribeUserGroups(const efs::Call& call);
 ApiResult EvictClient(const efs::Call& call);
 ApiResult GetCaller(const efs::Call& call);
 ApiResult ListFileEvents(const efs::Call& call);
+ApiResult PutAccess(const efs::Call& call);
 ApiResult PutDefaultQuota(const efs::Call& call);
 ApiResult PutDeletionProtection(const efs::Call& call);
 ApiResult PutFileAudit(const efs::Call& call);

@@ -54,7 +54,8 @@ ApiResult CopyFileSystem(const efs::Call& call) {
     const NewSnapshot temporary = TemporarySnapshotOfCopy(copy.target());
     copy.set_snapshot(temporary.id);
     // Before the reply, so that later writes stay out of the copy. The job tries again.
-    *call.after_commit = [catalog, temporary]() mutable { catalog.Take(temporary).IgnoreError(); };
+    call.records.AfterCommit(
+        [catalog, temporary]() mutable { catalog.Take(temporary).IgnoreError(); });
   }
   if (auto error = AddCopyTarget(call, *source, &target)) return *error;
   call.records.Put(RunningCopyKey(copy.account(), copy.source(), copy.target()), copy);
