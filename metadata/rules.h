@@ -277,6 +277,8 @@ inline constexpr uint32_t kRulesTieredReplicas = 30;
 // No entry is applied differently, but no sole voter goes back to a build that acknowledges entries
 // before its mirror has them (mirror/mirror.h).
 inline constexpr uint32_t kRulesTwoDiskCommits = 31;
+// Opens and delegations give no access to a user who has lost the group, or root's rights.
+inline constexpr uint32_t kRulesRevokedRights = 31;
 // No entry is applied differently, but front-ends honour EfsFileSystem.source_ports.
 inline constexpr uint32_t kRulesSourcePorts = 31;
 

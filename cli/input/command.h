@@ -106,6 +106,8 @@ void AddQuotaDeleteCommand(CLI::App& quota, int* exit_code);
 void AddUserGroupsSetCommand(CLI::App& user_groups, int* exit_code);
 void AddUserGroupsListCommand(CLI::App& user_groups, int* exit_code);
 
+void AddImportCommands(CLI::App& app, int* exit_code);
+
 void AddAccessPointCreateCommand(CLI::App& access_point, int* exit_code);
 void AddAccessPointListCommand(CLI::App& access_point, int* exit_code);
 void AddAccessPointUpdateCommand(CLI::App& access_point, int* exit_code);

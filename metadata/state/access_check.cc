@@ -4,7 +4,9 @@
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/client_table.h"
+#include "metadata/state/credentials.h"
 #include "metadata/state/delegation_table.h"
+#include "metadata/state/inode.h"
 #include "metadata/state/leased_opens.h"
 #include "metadata/state/share.h"
 #include "metadata/state/state_table.h"
@@ -26,8 +28,14 @@ pb::FsError CheckSpecial(OperationContext& context, const pb::FileRef& file, boo
                                                                      : pb::FS_OK;
 }
 
-// What a client has opened by its delegation alone; it has looked at the mode bits then (RFC 8881
-// 10.4.1).
+// An open outlasts a change of the file's mode, but not the loss of the group or of root's rights.
+bool KeepsGrounds(const pb::Credentials& who, const pb::StateRecord& open) {
+  return !open.unchecked() && (!open.as_superuser() || IsSuperuser(who)) &&
+         (!open.has_as_member_of() || InGroup(who, open.as_member_of()));
+}
+
+// What a client has opened by its delegation alone. It has looked at the mode bits then (RFC 8881
+// 10.4.1), but with an answer of ACCESS that may be older than the user's loss of a group.
 pb::FsError CheckDelegation(const OperationContext& context, const pb::Stateid& stateid,
                             const pb::FileRef& file, bool write, bool* permission_checked) {
   Delegation delegation;
@@ -35,7 +43,9 @@ pb::FsError CheckDelegation(const OperationContext& context, const pb::Stateid& 
   if (error != pb::FS_OK) return error;
   if (!SameFile(delegation.record.file(), file)) return pb::FS_BAD_STATEID;
   if (write) return pb::FS_OPENMODE;
-  *permission_checked = true;
+  *permission_checked =
+      context.environment.rules < kRulesRevokedRights ||
+      MustLoad(context.txn, file.fs_id(), file.inode()).record.uid() == context.credentials.uid();
   return pb::FS_OK;
 }
 
@@ -80,7 +90,7 @@ pb::FsError CheckIoState(OperationContext& context, const pb::Stateid& stateid,
   // In NFSv4.0 a stateid is all that names a client, and grants nothing to whoever did not open the
   // file (RFC 7530 16.16.6).
   const bool is_his = !open.counted() || open.opened_by() == context.credentials.uid();
-  *permission_checked = granted && is_his;
+  *permission_checked = granted && is_his && KeepsGrounds(context.credentials, open);
   return pb::FS_OK;
 }
 

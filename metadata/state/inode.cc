@@ -6,6 +6,7 @@
 #include "common/metering/storage.h"
 #include "common/shards.h"
 #include "common/snapshots.h"
+#include "metadata/contract/mode_classes.h"
 #include "metadata/rules.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/invariants.h"
@@ -354,10 +355,12 @@ void FillAttributes(const Inode& inode, pb::Attributes* attributes) {
   if (record.has_device()) *attributes->mutable_device() = record.device();
 }
 
-void SetChange(uint64_t before, const Inode& directory, pb::ChangeInfo* info) {
+void SetChange(uint32_t rules, uint64_t before, const Inode& directory, pb::ChangeInfo* info) {
   info->set_before(before);
   info->set_partial(directory.record.spread() || IsPart(directory.id));
   info->set_after(directory.record.change());
+  if (rules < kRulesRevokedRights) return;
+  info->set_deciding_gid(DecidingGid(directory.record.mode(), directory.record.gid()));
 }
 
 }  // namespace openefs::metadata

@@ -130,6 +130,6 @@ uint64_t MeteredFileSystemBytes(const Transaction& txn, FileSystemId fs);
 void FillAttributes(const Inode& inode, pb::Attributes* attributes);
 
 // Of a directory, from what `change` was before the operation.
-void SetChange(uint64_t before, const Inode& directory, pb::ChangeInfo* info);
+void SetChange(uint32_t rules, uint64_t before, const Inode& directory, pb::ChangeInfo* info);
 
 }  // namespace openefs::metadata

@@ -279,6 +279,7 @@ std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
                                            .access_point = arrival.access_point,
                                            .principal = refused ? kRefused : arrival.principal,
                                            .secure = arrival.secure});
+  exported->arrival = std::make_shared<Arrival>(arrival);
   exported->client = arrival.peer;
   exported->mount_target = to->mount_target.id();
   if (arrival.root) exported->root = *arrival.root;

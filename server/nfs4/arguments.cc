@@ -84,10 +84,12 @@ nfsstat4 FirstError(std::initializer_list<nfsstat4> statuses) {
   return NFS4_OK;
 }
 
-void EncodeChangeInfo(const pb::ChangeInfo& change, xdr::Writer& writer) {
+void EncodeChangeInfo(const CompoundContext& context, const pb::ChangeInfo& change,
+                      xdr::Writer& writer) {
+  const uint64_t offset = context.exported->ChangeOffset(change.deciding_gid());
   writer.Bool(!change.partial());  // atomic
-  writer.U64(change.before());
-  writer.U64(change.after());
+  writer.U64(change.before() + offset);
+  writer.U64(change.after() + offset);
 }
 
 }  // namespace openefs::nfs4

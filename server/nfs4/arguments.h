@@ -52,7 +52,8 @@ constexpr bool IsShareDeny(uint32_t deny) { return deny <= OPEN4_SHARE_DENY_BOTH
 // The first that is not NFS4_OK.
 nfsstat4 FirstError(std::initializer_list<nfsstat4> statuses);
 
-void EncodeChangeInfo(const pb::ChangeInfo& change, xdr::Writer& writer);
+void EncodeChangeInfo(const CompoundContext& context, const pb::ChangeInfo& change,
+                      xdr::Writer& writer);
 
 // Sizes on the wire, for OperationInfo::max_reply_bytes.
 inline constexpr uint32_t kStateidBytes = 4 + NFS4_OTHER_SIZE;

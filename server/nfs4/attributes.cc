@@ -129,6 +129,9 @@ void EncodeExclusiveCreate(const AttributeSource&, xdr::Writer& writer) {
 void EncodeType(const AttributeSource& source, xdr::Writer& writer) {
   writer.U32(WireType(source.attributes.type()));
 }
+void EncodeChange(const AttributeSource& source, xdr::Writer& writer) {
+  writer.U64(source.attributes.change() + source.change_offset);
+}
 void EncodeFsid(const AttributeSource& source, xdr::Writer& writer) {
   writer.U64(WholeFileSystem(source.attributes.file().fs_id()));
   writer.U64(source.handle_realm == kRootAliasRealm ? 1 : 0);
@@ -172,7 +175,7 @@ constexpr AttributeEntry kAttributes[] = {
     {FATTR4_SUPPORTED_ATTRS, kReadOnly, EncodeSupported},
     {FATTR4_TYPE, kReadOnly, EncodeType},
     {FATTR4_FH_EXPIRE_TYPE, kReadOnly, Word<kFh4Persistent>},
-    {FATTR4_CHANGE, kReadOnly, HyperOf<&A::change>},
+    {FATTR4_CHANGE, kReadOnly, EncodeChange},
     {FATTR4_SIZE, kReadWrite, HyperOf<&A::size>},
     {FATTR4_LINK_SUPPORT, kReadOnly, Word<true>},
     {FATTR4_SYMLINK_SUPPORT, kReadOnly, Word<true>},

@@ -65,6 +65,7 @@ struct AttributeSource {
   const FreeSpace* free_space = nullptr;
   std::string_view zone = {};  // these two are the export's
   bool has_lifecycle = false;
+  uint64_t change_offset = 0;  // Export::ChangeOffset
 };
 
 // Writes a fattr4 of those of `wanted` that can be read; others are left out, as GETATTR and

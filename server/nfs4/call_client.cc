@@ -45,4 +45,12 @@ boost::asio::awaitable<void> CallClient(Services& services, std::shared_ptr<Sess
   }
 }
 
+bool QueueRecall(Services& services, Session& session, const pb::RecallsResult::Recall& recall) {
+  const FileHandleCodec::Bytes handle =
+      services.handles().Encode(recall.file(), session.handle_realm);
+  return session.back->Add(
+      {recall.id(), recall.stateid(), std::string(handle.data(), handle.size())},
+      services.clock().MonotonicMs());
+}
+
 }  // namespace openefs::nfs4

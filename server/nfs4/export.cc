@@ -98,6 +98,18 @@ pb::Credentials Export::CredentialsFor(pb::Credentials claimed) const {
   return claimed;
 }
 
+ReadRights Export::read_rights() const {
+  const bool uses_groups = groups != nullptr && !identity.has_value();
+  return {may_mount, may_be_root, uses_groups ? groups->Digest() : 0};
+}
+
+uint64_t Export::ChangeOffset(uint32_t deciding_gid) const {
+  // Far more than a file's own changes add, which could otherwise cancel it out.
+  constexpr uint64_t kSquashed = uint64_t{1} << 62;
+  const bool uses_groups = groups != nullptr && !identity.has_value() && deciding_gid != 0;
+  return (may_be_root ? 0 : kSquashed) + (uses_groups ? groups->DigestOf(deciding_gid) : 0);
+}
+
 std::string Export::OwnerOf(std::string_view client) const {
   return std::string(BytesOf(scope)).append(client);
 }

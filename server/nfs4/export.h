@@ -22,6 +22,7 @@
 
 namespace openefs::nfs4 {
 
+struct Arrival;    // server/nfs4/export_source.h
 class UserGroups;  // server/nfs4/user_groups.h
 
 // Tells exports apart wherever a server, a client or a session is named. The first bit is always
@@ -36,6 +37,15 @@ struct ExportIdentity {
   std::string access_point = {};  // its id; empty: none
   std::string principal = {};     // who signed; empty: nobody did
   bool secure = false;            // whether it comes over TLS
+};
+
+// The part of an export that decides who may read a file, and that can change under a mount.
+struct ReadRights {
+  bool may_mount = false;
+  bool may_be_root = false;
+  uint64_t groups = 0;  // UserGroups::Digest
+
+  friend bool operator==(const ReadRights&, const ReadRights&) = default;
 };
 
 // Immutable once a connection has it.
@@ -67,6 +77,9 @@ struct Export {
   bool has_legacy_paths = false;                // "/fs-ID" may lead to another export
   bool is_legacy_path = false;                  // it was reached that way
 
+  // For which it was found, so that it can be found again without a connection. May be null.
+  std::shared_ptr<const Arrival> arrival;
+
   // The root of an access point may lie in any shard.
   FileSystemId fs_id() const { return WholeFileSystem(root.fs_id()); }
 
@@ -75,6 +88,12 @@ struct Export {
 
   // As whom operations on files run for a client that says it is `claimed`.
   pb::Credentials CredentialsFor(pb::Credentials claimed) const;
+
+  ReadRights read_rights() const;
+
+  // Added to a file's change attribute. Clients keep the answers of ACCESS until that moves, so it
+  // has to move when root is squashed, and when the members of the file's DecidingGid change.
+  uint64_t ChangeOffset(uint32_t deciding_gid) const;
 
   // The owner by which the metadata knows a client: at another export it is another client, and so
   // is one of NFSv4.0 with the same name.

@@ -110,11 +110,7 @@ struct Recaller::Impl {
       return;
     }
     session->missed_recall = false;
-    const FileHandleCodec::Bytes handle =
-        services->handles().Encode(recall.file(), session->handle_realm);
-    const bool begins = session->back->Add(
-        {recall.id(), recall.stateid(), std::string(handle.data(), handle.size())},
-        services->clock().MonotonicMs());
+    const bool begins = QueueRecall(*services, *session, recall);
     if (begins) rounds.Spawn(CallClient(*services, std::move(session)));
   }
 

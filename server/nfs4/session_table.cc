@@ -19,6 +19,16 @@ bool IsCallable(const Session& session) {
   return !session.gone.load(std::memory_order_relaxed) && session.back->up();
 }
 
+std::shared_ptr<Session> BestToCall(const std::vector<std::weak_ptr<Session>>& sessions) {
+  std::shared_ptr<Session> best;
+  for (const std::weak_ptr<Session>& each : sessions) {
+    std::shared_ptr<Session> session = each.lock();
+    if (session != nullptr && (best == nullptr || IsCallable(*session) || !IsCallable(*best)))
+      best = std::move(session);
+  }
+  return best;
+}
+
 }  // namespace
 
 Session::Session(std::string session_id, const Export& exported, uint64_t client,
@@ -33,6 +43,7 @@ Session::Session(std::string session_id, const Export& exported, uint64_t client
       max_cached_response_bytes(fore.max_cached_response_bytes()),
       max_operations(fore.max_operations()),
       slots(std::min(fore.max_requests(), kMaxSlots)),
+      granted(exported),
       fresh_(fresh),
       kept_bytes_(std::move(kept_bytes)) {}
 
@@ -241,14 +252,16 @@ void SessionTable::Succeed(const std::shared_ptr<Session>& session) {
 std::shared_ptr<Session> SessionTable::FindHolder(uint64_t client_id) const {
   MutexLock lock(mu_);
   const auto it = holders_.find(client_id);
-  if (it == holders_.end()) return nullptr;
-  std::shared_ptr<Session> best;
-  for (const std::weak_ptr<Session>& each : it->second) {
-    std::shared_ptr<Session> session = each.lock();
-    if (session != nullptr && (best == nullptr || IsCallable(*session) || !IsCallable(*best)))
-      best = std::move(session);
+  return it == holders_.end() ? nullptr : BestToCall(it->second);
+}
+
+std::vector<std::shared_ptr<Session>> SessionTable::Holders() const {
+  std::vector<std::shared_ptr<Session>> holders;
+  MutexLock lock(mu_);
+  for (const auto& [client, sessions] : holders_) {
+    if (auto session = BestToCall(sessions)) holders.push_back(std::move(session));
   }
-  return best;
+  return holders;
 }
 
 absl::flat_hash_set<FileSystemId> SessionTable::FileSystemsOfHolders() const {

@@ -23,6 +23,7 @@
 #include "proto/nfs4.h"
 #include "server/nfs4/back_channel.h"
 #include "server/nfs4/export.h"
+#include "server/nfs4/granted_rights.h"
 
 namespace openefs::nfs4 {
 
@@ -143,6 +144,7 @@ struct Session {
   // When the last request began whose segment has reached the metadata, and so renewed the lease.
   std::atomic<int64_t> renewed_ns{INT64_MIN / 2};
   const std::shared_ptr<BackChannel> back = std::make_shared<BackChannel>();
+  GrantedRights granted;
   // Set when the metadata no longer knows it: connections drop their pointers.
   std::atomic<bool> gone{false};
 
@@ -211,6 +213,8 @@ class SessionTable {
   // By which session a client is to be told of its delegations: the latest that can be called, or
   // else the latest. Null: it holds none, or does not come here.
   std::shared_ptr<Session> FindHolder(uint64_t client_id) const ABSL_LOCKS_EXCLUDED(mu_);
+  // That of every client that holds any.
+  std::vector<std::shared_ptr<Session>> Holders() const ABSL_LOCKS_EXCLUDED(mu_);
   absl::flat_hash_set<FileSystemId> FileSystemsOfHolders() const ABSL_LOCKS_EXCLUDED(mu_);
   // `grown` runs, under the table's lock, whenever that set grows. It may be null.
   void WatchHolders(absl::AnyInvocable<void()> grown) ABSL_LOCKS_EXCLUDED(mu_);

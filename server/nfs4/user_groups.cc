@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <utility>
 
 #include "common/user_groups.h"
+#include "server/nfs4/siphash.h"
 
 namespace openefs::nfs4 {
 
@@ -14,11 +16,34 @@ void UserGroups::Set(uint32_t uid, std::vector<uint32_t> gids) {
   // The metadata nodes would refuse every request of a user with more.
   if (gids.size() > kMaxUserGroups) gids.resize(kMaxUserGroups);
   MutexLock lock(mu_);
+  if (const auto old = gids_.find(uid); old != gids_.end()) Toggle(uid, old->second);
+  Toggle(uid, gids);
   if (gids.empty()) {
     gids_.erase(uid);
   } else {
     gids_[uid] = std::move(gids);
   }
+}
+
+// Zobrist hashing: a set's digest is the XOR of its members' hashes, in whatever order they came.
+void UserGroups::Toggle(uint32_t uid, const std::vector<uint32_t>& gids) {
+  for (const uint32_t gid : gids) {
+    const auto membership = std::bit_cast<std::array<char, 8>>(uint64_t{uid} << 32 | gid);
+    const uint64_t hash = SipHash24({}, {membership.data(), membership.size()});
+    digest_ ^= hash;
+    if ((digests_[gid] ^= hash) == 0) digests_.erase(gid);
+  }
+}
+
+uint64_t UserGroups::Digest() const {
+  MutexLock lock(mu_);
+  return digest_;
+}
+
+uint64_t UserGroups::DigestOf(uint32_t gid) const {
+  MutexLock lock(mu_);
+  const auto found = digests_.find(gid);
+  return found == digests_.end() ? 0 : found->second;
 }
 
 // A shorter list is complete, so a program that has dropped its groups does not get them back. The

@@ -20,9 +20,19 @@ class UserGroups {
   // gets group 0.
   void AddTo(pb::Credentials& who) const ABSL_LOCKS_EXCLUDED(mu_);
 
+  // These change with the memberships of the table, or of one group. They are the same in every
+  // front-end, and 0 without members.
+  uint64_t Digest() const ABSL_LOCKS_EXCLUDED(mu_);
+  uint64_t DigestOf(uint32_t gid) const ABSL_LOCKS_EXCLUDED(mu_);
+
  private:
+  // Adds the memberships to the digests, or takes them out again.
+  void Toggle(uint32_t uid, const std::vector<uint32_t>& gids) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
   mutable Mutex mu_;
   absl::flat_hash_map<uint32_t, std::vector<uint32_t>> gids_ ABSL_GUARDED_BY(mu_);  // ascending
+  absl::flat_hash_map<uint32_t, uint64_t> digests_ ABSL_GUARDED_BY(mu_);            // by gid
+  uint64_t digest_ ABSL_GUARDED_BY(mu_) = 0;
 };
 
 }  // namespace openefs::nfs4

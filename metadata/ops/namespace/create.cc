@@ -87,7 +87,7 @@ pb::FsError CreateOp::Apply(OperationContext& context, const Request& request,
     SetDevice(context, request.device(), &child);
   }
   if (request.type() == pb::SYMLINK) SetTarget(context, request.symlink_target(), &child);
-  SetChange(before, directory, result->mutable_change());
+  SetChange(context.environment.rules, before, directory, result->mutable_change());
   SetCurrent(context, child.Ref());
   return pb::FS_OK;
 }

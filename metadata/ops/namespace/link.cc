@@ -50,7 +50,7 @@ pb::FsError LinkOp::Apply(OperationContext& context, const Request& request,
   TouchStatus(context.environment, &file);
   StoreInode(context.txn, &file);
   StoreInode(context.txn, &directory);
-  SetChange(before, directory, result->mutable_change());
+  SetChange(context.environment.rules, before, directory, result->mutable_change());
   AuditEntry(context, pb::FileAuditEvent::LINK,
              {.directory = directory.id, .name = request.new_name(), .file = &file});
   return pb::FS_OK;

@@ -1,7 +1,5 @@
 #include "metadata/ops/namespace/permission.h"
 
-#include <algorithm>
-
 #include "metadata/rules.h"
 
 namespace openefs::metadata {
@@ -23,13 +21,6 @@ uint32_t GrantedByMode(const pb::Credentials& who, const pb::InodeRecord& file) 
 }
 
 }  // namespace
-
-bool IsSuperuser(const pb::Credentials& who) { return who.uid() == 0; }
-
-bool InGroup(const pb::Credentials& who, uint32_t gid) {
-  return who.gid() == gid ||
-         std::find(who.gids().begin(), who.gids().end(), gid) != who.gids().end();
-}
 
 bool OwnerOrSuperuser(const pb::Credentials& who, const pb::InodeRecord& file) {
   return IsSuperuser(who) || who.uid() == file.uid();

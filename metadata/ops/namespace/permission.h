@@ -2,6 +2,7 @@
 // no_root_squash), except that it executes only what somebody may execute.
 #pragma once
 
+#include "metadata/state/credentials.h"
 #include "proto/common.pb.h"
 #include "proto/records.pb.h"
 
@@ -17,8 +18,6 @@ inline constexpr uint32_t kSetGid = 02000;
 inline constexpr uint32_t kSticky = 01000;
 inline constexpr uint32_t kModeBits = 07777;
 
-bool IsSuperuser(const pb::Credentials& who);
-bool InGroup(const pb::Credentials& who, uint32_t gid);
 bool OwnerOrSuperuser(const pb::Credentials& who, const pb::InodeRecord& file);
 
 // Of `wanted` (kMay...), what `who` is granted.

@@ -24,7 +24,7 @@ pb::FsError RemoveOp::Apply(OperationContext& context, const Request& request,
   RemoveEntry(context, &directory, request.name(), victim.entry);
   DropLink(context, &victim.inode);
   StoreInode(context.txn, &directory);
-  SetChange(before, directory, result->mutable_change());
+  SetChange(context.environment.rules, before, directory, result->mutable_change());
   AuditEntry(context, pb::FileAuditEvent::REMOVE,
              {.directory = directory.id, .name = request.name(), .file = &victim.inode});
   return pb::FS_OK;

@@ -128,8 +128,8 @@ void Renaming::Move() {
 }
 
 void Renaming::Report(pb::RenameResult* result) const {
-  SetChange(source_before_, source_, result->mutable_source());
-  SetChange(target_before_, *target_, result->mutable_target());
+  SetChange(context_.environment.rules, source_before_, source_, result->mutable_source());
+  SetChange(context_.environment.rules, target_before_, *target_, result->mutable_target());
 }
 
 }  // namespace

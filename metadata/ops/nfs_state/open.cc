@@ -101,7 +101,7 @@ pb::FsError FindOrCreate(OperationContext& context, const pb::Open& request, Tar
   } else {
     error = CreateFile(context, request, &directory, target);
   }
-  SetChange(before, directory, &target->change);
+  SetChange(context.environment.rules, before, directory, &target->change);
   return error;
 }
 
@@ -191,6 +191,22 @@ void AddShares(const pb::Open& request, pb::StateRecord* record) {
   record->set_seqid(NextSeqid(record->seqid()));
 }
 
+// What the caller must keep for the open's access to last (metadata/state/access_check.h). A file's
+// owner needs nothing, since the owner could change the mode.
+void AddGrounds(const OperationContext& context, const pb::Open& request, const Target& target,
+                pb::StateRecord* open) {
+  if (context.environment.rules < kRulesRevokedRights) return;
+  const pb::Credentials& who = context.credentials;
+  const pb::InodeRecord& file = target.file.record;
+  if (IsSuperuser(who)) return open->set_as_superuser(true);
+  if (who.uid() == file.uid()) return;
+  if (InGroup(who, file.gid())) open->set_as_member_of(file.gid());
+  // Linux cannot give a delegation back if its claim is refused.
+  if (request.has_delegation() && CheckPermission(context, request, target.file) != pb::FS_OK) {
+    open->set_unchecked(true);
+  }
+}
+
 // One open per owner and file: opening again adds to it (9.10). Nobody has opened a file that was
 // created just now.
 pb::FsError OpenState(OperationContext& context, const pb::Open& request, const Target& target,
@@ -209,6 +225,7 @@ pb::FsError OpenState(OperationContext& context, const pb::Open& request, const 
     StepEnvironment* const step = context.environment.step;
     if (step != nullptr && open->record.lock_states() > 0) step->needs_log = true;
     AddShares(request, &open->record);
+    AddGrounds(context, request, target, &open->record);
     UpdateState(context.txn, *open);
     return pb::FS_OK;
   }
@@ -217,6 +234,7 @@ pb::FsError OpenState(OperationContext& context, const pb::Open& request, const 
   open->record.set_owner(owner);
   *open->record.mutable_file() = file;
   AddShares(request, &open->record);
+  AddGrounds(context, request, target, &open->record);
   ReopenOrphan(context, target.file);
   return InsertState(context, open);
 }

@@ -52,7 +52,7 @@ pb::FsError ChangeXattr(OperationContext& context, absl::string_view name,
   inode.record.set_xattr_count(count);
   inode.record.set_xattr_bytes(static_cast<uint32_t>(bytes));
   TouchStatus(context.environment, &inode);
-  SetChange(change_before, inode, result->mutable_change());
+  SetChange(context.environment.rules, change_before, inode, result->mutable_change());
   return StoreWithinQuotas(context, &inode);
 }
 

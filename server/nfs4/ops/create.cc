@@ -91,8 +91,9 @@ void Create::Plan(CompoundContext&, pb::Operation* operation) {
   *create->mutable_attributes() = attributes_.change;
 }
 
-nfsstat4 Create::Encode(CompoundContext&, const pb::OperationResult& result, xdr::Writer& reply) {
-  EncodeChangeInfo(result.change(), reply);
+nfsstat4 Create::Encode(CompoundContext& context, const pb::OperationResult& result,
+                        xdr::Writer& reply) {
+  EncodeChangeInfo(context, result.change(), reply);
   EncodeAttributeMask(attributes_.mask, reply);
   return NFS4_OK;
 }

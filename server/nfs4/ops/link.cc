@@ -35,8 +35,9 @@ void Link::Plan(CompoundContext&, pb::Operation* operation) {
   operation->mutable_link()->set_new_name(name_.bytes);
 }
 
-nfsstat4 Link::Encode(CompoundContext&, const pb::OperationResult& result, xdr::Writer& reply) {
-  EncodeChangeInfo(result.change(), reply);
+nfsstat4 Link::Encode(CompoundContext& context, const pb::OperationResult& result,
+                      xdr::Writer& reply) {
+  EncodeChangeInfo(context, result.change(), reply);
   return NFS4_OK;
 }
 

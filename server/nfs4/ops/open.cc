@@ -253,7 +253,7 @@ nfsstat4 Open::Encode(CompoundContext& context, const pb::OperationResult& resul
         OpenedBy(context, context.registers.current().inode(), ""));
   }
   EncodeStateid(result.open().stateid(), reply);
-  EncodeChangeInfo(result.open().change(), reply);
+  EncodeChangeInfo(context, result.open().change(), reply);
   reply.U32(ResultFlags(context, result.open()));
   EncodeAttributeMask(AttributesSet(result.open()), reply);
   if (result.open().has_delegation()) {
@@ -273,6 +273,7 @@ void Open::NoteRefusal(CompoundContext& context) const {
 void Open::EncodeDelegation(CompoundContext& context, const pb::OpenResult& result,
                             xdr::Writer& reply) const {
   if (context.session != nullptr) {
+    context.session->granted.NoteGrant(*context.exported, context.session->has_delegations);
     context.services->sessions().NoteGrant(context.session);
     context.session->asked_for_path = false;
   }

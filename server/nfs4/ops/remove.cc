@@ -35,8 +35,9 @@ void Remove::Plan(CompoundContext&, pb::Operation* operation) {
   operation->mutable_remove()->set_name(name_.bytes);
 }
 
-nfsstat4 Remove::Encode(CompoundContext&, const pb::OperationResult& result, xdr::Writer& reply) {
-  EncodeChangeInfo(result.change(), reply);
+nfsstat4 Remove::Encode(CompoundContext& context, const pb::OperationResult& result,
+                        xdr::Writer& reply) {
+  EncodeChangeInfo(context, result.change(), reply);
   return NFS4_OK;
 }
 

@@ -26,9 +26,9 @@ class RemoveXattr final : public SynchronousOperation {
   }
 
  protected:
-  nfsstat4 Encode(CompoundContext&, const pb::OperationResult& result,
+  nfsstat4 Encode(CompoundContext& context, const pb::OperationResult& result,
                   xdr::Writer& reply) override {
-    EncodeChangeInfo(result.change(), reply);
+    EncodeChangeInfo(context, result.change(), reply);
     return NFS4_OK;
   }
 

@@ -39,9 +39,10 @@ void Rename::Plan(CompoundContext&, pb::Operation* operation) {
   operation->mutable_rename()->set_new_name(new_name_.bytes);
 }
 
-nfsstat4 Rename::Encode(CompoundContext&, const pb::OperationResult& result, xdr::Writer& reply) {
-  EncodeChangeInfo(result.rename().source(), reply);
-  EncodeChangeInfo(result.rename().target(), reply);
+nfsstat4 Rename::Encode(CompoundContext& context, const pb::OperationResult& result,
+                        xdr::Writer& reply) {
+  EncodeChangeInfo(context, result.rename().source(), reply);
+  EncodeChangeInfo(context, result.rename().target(), reply);
   return NFS4_OK;
 }
 
