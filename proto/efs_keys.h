@@ -71,6 +71,12 @@ inline std::string AccessPointOf(const std::string& file_system, const std::stri
 inline std::string ClientToken(const std::string& account, const std::string& token) {
   return "client-token/" + account + "/" + token;
 }
+// Rewritten whenever an access point is deleted whose id ends like this one. Front-ends follow
+// these 4,096 records instead of all access points.
+inline std::string AllAccessPointDeletions() { return "access-point-deletion/"; }
+inline std::string AccessPointDeletions(const std::string& id) {
+  return AllAccessPointDeletions() + id.substr(id.size() < 3 ? 0 : id.size() - 3);
+}
 
 // ---- EfsSnapshot, whose id follows, and EfsSnapshotPolicy (proto/snapshot_catalog.proto)
 
@@ -163,6 +169,8 @@ inline std::string RootKeyBackup() { return "root-key-backup"; }
 inline std::string Network() { return "network"; }
 // Only subnets: those of `openefs cluster add-subnet`, which no configuration needs to name.
 inline std::string AddedSubnets() { return "added-subnets"; }
+// HostNetworks. Whoever may read Network(), or follows it, does so with this one too.
+inline std::string HostNetworks() { return Network() + "s-of-hosts"; }
 
 // ---- of all accounts
 

@@ -3,7 +3,6 @@
 #include <cstdio>
 #include <memory>
 
-#include "cli/cluster/open_notice.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
@@ -34,7 +33,6 @@ int RunClusterFormat(const FormatOptions& options) {
   absl::StatusOr<pb::FileSystem> fs = control::Bootstrap(*cluster->client, bootstrap);
   if (!fs.ok()) return ReportError(fs.status());
   std::printf("%s\n", fs->name().c_str());
-  PrintOpenFirstFileSystemNotice();
   return 0;
 }
 

@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "cli/backup/store_directory.h"
+#include "cli/cluster/client_networks.h"
 #include "cli/cluster/first_mount.h"
 #include "cli/cluster/next_steps.h"
 #include "cli/cluster/zone_range_change.h"
@@ -47,6 +48,7 @@
 #include "control/provisioning/bootstrap.h"
 #include "control/provisioning/first_file_system.h"
 #include "control/records/cluster_settings.h"
+#include "control/resources/client_networks.h"
 #include "control/resources/network.h"
 
 namespace openefs::cli {
@@ -58,6 +60,7 @@ constexpr int64_t kHourMs = 3'600'000;
 struct InitOptions {
   HostOptions host;
   std::vector<std::string> subnets;  // "az-a=10.0.1.128/25"
+  std::vector<std::string> client_networks;
   std::string region = RoleConfig().region;
   uint32_t hosts = control::kFewestHosts;
   int64_t lease_seconds = 60;
@@ -293,6 +296,8 @@ absl::Status SetUpCluster(const InitOptions& options, const RoleConfig& config,
   OPENEFS_RETURN_IF_ERROR(control::FormatCluster(client, config.cluster_id));
   OPENEFS_RETURN_IF_ERROR(control::SetDefaultsOfNewCluster(client));
   metadata::RecordStore records(&client);
+  if (!options.client_networks.empty())
+    OPENEFS_RETURN_IF_ERROR(control::SetClientNetworks(records, options.client_networks));
   const std::string& address = config.metadata_nodes.front().address;
   OPENEFS_RETURN_IF_ERROR(control::TakeMetadataPlace(records, config.az, address, {}).status());
   if (options.hosts > 1) OPENEFS_RETURN_IF_ERROR(control::AwaitHosts(records, options.hosts));
@@ -412,6 +417,7 @@ void AddClusterInitCommand(CLI::App& cluster, int* exit_code) {
   init->add_option("--subnet", options->subnets,
                    "Unused address range for a zone's mount targets, such as az-a=10.0.1.128/25; "
                    "repeat for each zone");
+  AddClientNetworksOption(*init, &options->client_networks);
   init->add_option(
           "--hosts", options->hosts,
           "Initial number of hosts. 1 serves at once and can grow later. Otherwise the first file "

@@ -4,8 +4,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/numbers.h"
+#include "cli/cluster/client_networks.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/input/minutes.h"
@@ -15,6 +17,8 @@
 #include "common/return_if_error.h"
 #include "control/provisioning/host_access.h"
 #include "control/records/cluster_settings.h"
+#include "control/resources/client_networks.h"
+#include "metadata/client/client_networks.h"
 #include "metadata/rules.h"
 
 namespace openefs::cli {
@@ -25,6 +29,7 @@ struct SetOptions {
   std::optional<uint64_t> rebuild_after_s;
   std::string throughput_limits;
   std::string first_file_system;
+  std::vector<std::string> client_networks;
   std::string df;
   std::optional<uint32_t> file_systems_per_account;
   std::optional<uint64_t> pack_after_s;     // 0: never
@@ -60,6 +65,15 @@ absl::Status SetFirstFileSystem(metadata::MetadataClient& client, const ClusterL
     return absl::FailedPreconditionError("this setting needs `openefs cluster upgrade` first");
   OPENEFS_RETURN_IF_ERROR(control::SetFirstFileSystemClosed(client, state == "closed"));
   std::printf("the first file system is %s at the hosts' own addresses\n", state.c_str());
+  return absl::OkStatus();
+}
+
+absl::Status ChangeClientNetworks(metadata::MetadataClient& client,
+                                  const std::vector<std::string>& networks) {
+  metadata::RecordStore records(&client);
+  OPENEFS_RETURN_IF_ERROR(control::SetClientNetworks(records, networks));
+  OPENEFS_ASSIGN_OR_RETURN(const auto now, control::ReadClientNetworks(records));
+  std::printf("client networks: %s\n", metadata::NetworksText(now).c_str());
   return absl::OkStatus();
 }
 
@@ -129,6 +143,9 @@ int RunSet(const SetOptions& options) {
   if (status.ok() && !options.first_file_system.empty()) {
     status = SetFirstFileSystem(*cluster->client, options.location, options.first_file_system);
   }
+  if (status.ok() && !options.client_networks.empty()) {
+    status = ChangeClientNetworks(*cluster->client, options.client_networks);
+  }
   if (status.ok() && options.file_systems_per_account) {
     status = SetFileSystemLimit(*cluster->client, *options.file_systems_per_account);
   }
@@ -160,9 +177,10 @@ void AddClusterSetCommand(CLI::App& cluster, int* exit_code) {
           "never: on none, whatever its setting")
       ->check(CLI::IsMember({"on", "off", "never"}));
   what->add_option("--first-file-system", options->first_file_system,
-                   "Whether the hosts' own addresses serve the first file system, without security "
-                   "groups. Closing also cuts off the clients that are mounted there")
+                   "Whether the hosts' own addresses serve the first file system, to the client "
+                   "networks. Closing also cuts off the clients that are mounted there")
       ->check(CLI::IsMember({"open", "closed"}));
+  AddClientNetworksOption(*what, &options->client_networks);
   what->add_option("--file-systems-per-account", options->file_systems_per_account,
                    "How many file systems an account may create through the API. 0: as the API "
                    "servers' configuration says, by default 1000")

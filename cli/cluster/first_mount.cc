@@ -2,7 +2,7 @@
 
 #include <cstdio>
 
-#include "cli/cluster/open_notice.h"
+#include "cli/cluster/client_networks.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/host/addresses.h"
 #include "cli/host/probe.h"
@@ -84,7 +84,7 @@ absl::Status PrintFirstMount(const std::string& config_dir, const HostRole& fron
                                 ServesOnlyIpv6(config))
                           .c_str());
   PrintGrowthNotice(state.map());
-  PrintOpenFirstFileSystemNotice();
+  PrintClientNetworksNotice(*cluster.client);
   return absl::OkStatus();
 }
 

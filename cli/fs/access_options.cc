@@ -2,28 +2,12 @@
 
 #include <optional>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "cli/connection/efs_command.h"
+#include "cli/input/network_option.h"
 #include "common/assign_or_return.h"
-#include "common/ip_range.h"
 
 namespace openefs::cli {
 namespace {
-
-// A CLI11 transform: "10.0.1.7" becomes "10.0.1.7/32", and "10.0.1.7/24" becomes "10.0.1.0/24".
-std::string ParseAllowedNetwork(std::string& text) {
-  absl::StripAsciiWhitespace(&text);
-  const std::optional<IpRange> network = IpRange::Parse(text);
-  if (!network)
-    return "'" + text + "' is not an IP address, or a network such as 10.0.1.0/24 or fd00:1::/64";
-  const std::string canonical = network->ToString();
-  // /2 for /24, or /6 for /64.
-  if (network->prefix_length() < 8 && text != canonical)
-    return "'" + text + "' would admit all of " + canonical;
-  text = canonical;
-  return "";
-}
 
 void AddOppositeFlags(CLI::App& command, const char* on, const char* on_help, const char* off,
                       const char* off_help, std::optional<bool>* value) {
@@ -46,7 +30,7 @@ void AddAccessOptions(CLI::App& command, control::Restrictions* restrictions) {
                   "10.0.1.0/24,10.0.2.7. They replace the security groups of its mount targets")
       ->allow_extra_args(false)
       ->delimiter(',')
-      ->transform(CLI::Validator(ParseAllowedNetwork, "NETWORK"));
+      ->transform(CLI::Validator(ParseNetworkOption, "NETWORK"));
   AddOppositeFlags(command, "--read-only", "Let no client write", "--read-write",
                    "Undo --read-only", &restrictions->read_only);
   AddOppositeFlags(command, "--root-squash", "Treat the clients' root as the user nobody",

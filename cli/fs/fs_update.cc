@@ -78,8 +78,6 @@ absl::Status Restrict(EfsCalls& calls, const UpdateFsOptions& options, const std
   }
   if (options.restrictions.root_squash == true)
     PrintNotice("What only root may write is now read-only, by default also the top directory.");
-  if (!options.restrictions.networks.empty())
-    PrintNotice("Other clients that are connected now keep their access until they reconnect.");
   return absl::OkStatus();
 }
 
@@ -154,6 +152,10 @@ void AddFsUpdateCommand(CLI::App& fs, int* exit_code) {
   what->add_flag("--undelete", options->undelete,
                  "Keep the file system of a deleted Kubernetes claim beyond its VolumeSnapshots");
   AddAccessOptions(*what, &options->restrictions);
+  what->add_flag("--client-networks-only", options->restrictions.client_networks_only,
+                 "For a file system of an earlier release: let 0.0.0.0/0 and ::/0 admit only the "
+                 "cluster's client networks, as for a new one")
+      ->disable_flag_override();
   AddFsSettingsOptions(*what, &options->settings);
   what->require_option();
   update->add_flag("--yes", options->yes, "Do not ask before a new data key downloads cold data");

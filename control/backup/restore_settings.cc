@@ -10,6 +10,7 @@
 #include "common/sigv4.h"
 #include "control/groups/group_choice.h"
 #include "control/resources/access_rules.h"
+#include "control/resources/client_networks.h"
 #include "metadata/client/admission.h"
 #include "proto/efs_keys.h"
 
@@ -130,7 +131,7 @@ absl::Status RestoreAccessRules(metadata::RecordStore& records, Draft& draft,
   }
   if (source) {
     OPENEFS_ASSIGN_OR_RETURN(const pb::AccessRules present, ReadAccessRules(records, *source));
-    rules = IntersectAccessRules(rules, present);
+    rules = IntersectAccessRules(rules, present, ReadClientNetworks(draft));
   }
   const auto renamed = RestoredAccessPointIds(manifest, job);
   for (auto& each : *rules.mutable_policies()) absl::StrReplaceAll(renamed, each.mutable_text());

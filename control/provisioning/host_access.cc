@@ -24,7 +24,8 @@ std::optional<pb::EfsFileSystem> FindFirstFileSystem(Draft& draft) {
   return draft.Find<pb::EfsFileSystem>(efs_keys::FileSystem(efs_keys::kUsualAccount, id));
 }
 
-bool AdmitsAnonymousRoot(const pb::AccessRules::Policy& attached, IpFamily family) {
+bool AdmitsStranger(const pb::AccessRules::Policy& attached, const std::string& access_point,
+                    IpFamily family) {
   policy::Request mount;
   mount.resource =
       policy::FileSystemArn(attached.region(), attached.account(), attached.file_system());
@@ -32,16 +33,23 @@ bool AdmitsAnonymousRoot(const pb::AccessRules::Policy& attached, IpFamily famil
   mount.source_ip = family == IpFamily::kIpv4 ? "192.0.2.1" : "2001:db8::1";
   mount.secure_transport = true;  // anybody can use TLS
   mount.via_mount_target = true;
+  if (!access_point.empty())
+    mount.access_point =
+        policy::AccessPointArn(attached.region(), attached.account(), access_point);
   policy::AddResourceTags(attached.tags(), &mount.context);
   return policy::DecideMount(mount, {},
                              policy::Policy::Load(policy::Kind::kFileSystem, attached.text()))
-      .root;
+      .mount;
 }
 
-bool PoliciesAdmitAnonymousRoot(const pb::EfsFileSystem& file_system, const pb::EfsNetwork& network,
-                                IpFamily family) {
-  return std::ranges::all_of(PolicyRulesOf(file_system, network.region()).policies(),
-                             [&](const auto& each) { return AdmitsAnonymousRoot(each, family); });
+// Apart from security groups.
+bool IsOpenAt(const pb::EfsMountTarget& target, const pb::EfsFileSystem& file_system,
+              const pb::EfsNetwork& network, IpFamily family) {
+  return !file_system.client_networks_only() &&
+         !metadata::InheritsClients(file_system, target, family) &&
+         std::ranges::all_of(
+             PolicyRulesOf(file_system, network.region()).policies(),
+             [&](const auto& each) { return AdmitsStranger(each, target.access_point(), family); });
 }
 
 // By key. Those that are missing or damaged are left out: front-ends admit nobody then.
@@ -77,15 +85,12 @@ void AddOpenFileSystems(Draft& draft, const std::vector<pb::EfsMountTarget>& tar
                                  admits_all);
     };
     return std::ranges::any_of(target.security_groups(), has_such_rule) &&
-           !metadata::InheritsClients(fs, target, family) &&
-           PoliciesAdmitAnonymousRoot(fs, network, family);
+           IsOpenAt(target, fs, network, family);
   };
   for (const pb::EfsMountTarget& target : targets) {
     const auto& fs = file_systems[efs_keys::FileSystem(target.account(), target.file_system())];
     for (const std::string& address : metadata::AddressesOf(target)) {
-      if (!fs.id().empty() && open.size() < kMostOpenFileSystems &&
-          is_open(target, fs, FamilyOf(address)))
-        open.insert(fs.id());
+      if (!fs.id().empty() && is_open(target, fs, FamilyOf(address))) open.insert(fs.id());
     }
   }
 }
@@ -106,38 +111,30 @@ absl::Status SetFirstFileSystemClosed(metadata::MetadataClient& client, bool clo
   });
 }
 
-absl::StatusOr<std::string> FindOpenFirstFileSystem(metadata::RecordStore& records) {
-  Draft draft(records, /*again=*/false);
-  const auto first = FindFirstFileSystem(draft);
-  const auto network = draft.Find<pb::EfsNetwork>(efs_keys::Network()).value_or(pb::EfsNetwork());
-  const bool is_open = first && IsServedAtHostAddresses(draft, *first) &&
-                       !metadata::InheritsClients(*first) &&
-                       PoliciesAdmitAnonymousRoot(*first, network, IpFamily::kIpv4);
-  if (absl::IsDataLoss(draft.status())) return "";  // front-ends admit nobody then
-  OPENEFS_RETURN_IF_ERROR(draft.status());
-  return is_open ? first->id() : "";
-}
-
 absl::StatusOr<std::set<std::string>> FindOpenFileSystems(metadata::RecordStore& records,
                                                           const pb::EfsNetwork& network) {
-  constexpr uint32_t kTargetsPerPage = 50;
-  constexpr int kMostPages = 20;
+  constexpr uint32_t kTargetsPerPage = 200;
+  constexpr int kMostPages = 50;
   Draft draft(records, /*again=*/false);
   std::set<std::string> open;
   std::string after;
-  for (int i = 0; i < kMostPages && open.size() < kMostOpenFileSystems; ++i) {
+  for (int i = 0; i < kMostPages; ++i) {
     const auto page = draft.List(efs_keys::AllMountTargets(), after, kTargetsPerPage);
     std::vector<pb::EfsMountTarget> targets;
     for (const metadata::Record& record : page.records) {
       after = record.key;
       pb::EfsMountTarget target;
-      if (target.ParseFromString(record.value) && target.access_point().empty())
-        targets.push_back(std::move(target));
+      if (target.ParseFromString(record.value)) targets.push_back(std::move(target));
     }
     AddOpenFileSystems(draft, targets, network, open);
     if (page.end) break;
   }
-  OPENEFS_RETURN_IF_ERROR(draft.status());
+  const auto first = FindFirstFileSystem(draft);
+  if (first && IsServedAtHostAddresses(draft, *first) &&
+      IsOpenAt({}, *first, network, IpFamily::kIpv4))
+    open.insert(first->id());
+  // With a damaged record, front-ends admit nobody.
+  if (!absl::IsDataLoss(draft.status())) OPENEFS_RETURN_IF_ERROR(draft.status());
   return open;
 }
 

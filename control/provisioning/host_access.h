@@ -1,5 +1,5 @@
-// File systems that any root can mount: the first one at the hosts' own addresses, where no
-// security group applies, and those whose mount targets admit everybody.
+// File systems that admit clients from every network, as those of earlier releases may, and the
+// first file system at the hosts' own addresses.
 #pragma once
 
 #include <set>
@@ -12,17 +12,11 @@
 
 namespace openefs::control {
 
-inline constexpr char kCloseFirstFileSystemCommand[] =
-    "openefs cluster set --first-file-system closed";
-
 // Its mount targets keep working. Front-ends before kRulesClosedFirstFileSystem ignore it.
 absl::Status SetFirstFileSystemClosed(metadata::MetadataClient& client, bool closed);
 
-// Its id if it admits an anonymous root from any address; otherwise empty.
-absl::StatusOr<std::string> FindOpenFirstFileSystem(metadata::RecordStore& records);
-
-// The ids of some that do so at a mount target. It looks at the first 1,000 mount targets.
-inline constexpr size_t kMostOpenFileSystems = 3;
+// The ids of those that an anonymous client can mount from an address that nobody has named. It
+// looks at the first file system and the first 10,000 mount targets.
 absl::StatusOr<std::set<std::string>> FindOpenFileSystems(metadata::RecordStore& records,
                                                           const pb::EfsNetwork& network);
 

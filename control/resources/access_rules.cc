@@ -11,8 +11,10 @@
 #include "common/policy/context.h"
 #include "common/text.h"
 #include "control/records/typed_records.h"
+#include "control/resources/client_networks.h"
 #include "control/resources/security_groups.h"
 #include "metadata/client/admission.h"
+#include "metadata/client/client_networks.h"
 #include "proto/efs_keys.h"
 #include "proto/snapshot_catalog.pb.h"
 
@@ -63,8 +65,9 @@ bool InheritsClientsOfAnyFamily(const pb::EfsFileSystem& copy, const pb::EfsMoun
   });
 }
 
-void AdmitSecurityGroups(Draft& draft, const std::string& account, const std::set<std::string>& ids,
-                         uint16_t port, pb::AccessRules& rules) {
+Blocks BlocksOfGroups(Draft& draft, const std::string& account, const std::set<std::string>& ids,
+                      uint16_t port) {
+  Blocks blocks;
   const auto find = [&](const std::string& id) {
     return FindSecurityGroup(draft, account, id).value_or(pb::EfsSecurityGroup());
   };
@@ -72,11 +75,41 @@ void AdmitSecurityGroups(Draft& draft, const std::string& account, const std::se
     const pb::EfsSecurityGroup group = find(id);
     for (const pb::EfsSecurityGroup::Rule& rule : group.ingress()) {
       if (!metadata::CoversNfs(rule, port)) continue;
-      AdmitBlocks(rule.cidrs(), rules);
+      blocks.MergeFrom(rule.cidrs());
       if (!rule.referenced_group().empty())
-        AdmitBlocks(find(rule.referenced_group()).members(), rules);
+        blocks.MergeFrom(find(rule.referenced_group()).members());
     }
   }
+  return blocks;
+}
+
+// Replaces "all addresses" of a family by the client networks that it stands for.
+void SpellOut(IpFamily family, const std::vector<std::string>& networks, pb::AccessRules& rules) {
+  if (!rules.client_networks_only() || !metadata::AdmitsAll(rules, family)) return;
+  Blocks blocks;
+  for (const std::string& block : AdmittedBlocks(rules)) {
+    if (FamilyOf(block) != family) *blocks.Add() = block;
+  }
+  for (const std::string& network : networks) {
+    if (FamilyOf(network) == family) *blocks.Add() = network;
+  }
+  rules.clear_any_client();
+  rules.clear_clients();
+  AdmitBlocks(blocks, rules);
+}
+
+// "All addresses" does not include the blocks that rules name outside the client networks.
+void AdmitBeyondClientNetworks(const Blocks& named, const std::vector<std::string>& networks,
+                               pb::AccessRules& rules) {
+  Blocks beyond;
+  for (const std::string& block : named) {
+    const IpFamily family = FamilyOf(block);
+    if (block != AllAddresses(family) && metadata::AdmitsAll(rules, family) &&
+        !metadata::AnyContains(networks, block))
+      *beyond.Add() = block;
+  }
+  for (const std::string& block : beyond) SpellOut(FamilyOf(block), networks, rules);
+  AdmitBlocks(beyond, rules);
 }
 
 // A JSON escape could hide the condition key.
@@ -152,10 +185,14 @@ absl::StatusOr<pb::AccessRules> ReadAccessRules(metadata::RecordStore& records,
     const bool is_limited = metadata::InheritsClients(file_system, {}, family);
     if (at_hosts) metadata::AdmitAll(family, is_limited ? limited : rules);
   }
-  AdmitSecurityGroups(draft, account, own_groups, port, rules);
-  AdmitSecurityGroups(draft, account, limited_groups, port, limited);
-  AdmitBlocks(AdmittedBlocks(IntersectAccessRules(limited, file_system.inherited_access().rules())),
-              rules);
+  const Blocks own_blocks = BlocksOfGroups(draft, account, own_groups, port);
+  AdmitBlocks(own_blocks, rules);
+  AdmitBlocks(BlocksOfGroups(draft, account, limited_groups, port), limited);
+  const pb::AccessRules& inherited = file_system.inherited_access().rules();
+  AdmitBlocks(BlocksWithin(limited, inherited), rules);
+  AdmitBlocks(BlocksWithin(inherited, limited), rules);
+  rules.set_client_networks_only(file_system.client_networks_only());
+  AdmitBeyondClientNetworks(own_blocks, ReadClientNetworks(draft), rules);
   rules.set_no_mount_targets(!at_hosts && file_system.mount_targets() == 0);
 
   const auto snapshots =
@@ -166,8 +203,21 @@ absl::StatusOr<pb::AccessRules> ReadAccessRules(metadata::RecordStore& records,
   return rules;
 }
 
-pb::AccessRules IntersectAccessRules(const pb::AccessRules& a, const pb::AccessRules& b) {
+pb::AccessRules WithClientNetworks(pb::AccessRules rules,
+                                   const std::vector<std::string>& networks) {
+  for (const IpFamily family : kIpFamilies) SpellOut(family, networks, rules);
+  return rules;
+}
+
+pb::AccessRules IntersectAccessRules(pb::AccessRules a, pb::AccessRules b,
+                                     const std::vector<std::string>& client_networks) {
+  for (const IpFamily family : kIpFamilies) {
+    if (metadata::AdmitsAll(a, family) && metadata::AdmitsAll(b, family)) continue;
+    SpellOut(family, client_networks, a);
+    SpellOut(family, client_networks, b);
+  }
   pb::AccessRules both;
+  both.set_client_networks_only(a.client_networks_only() || b.client_networks_only());
   both.set_no_mount_targets(a.no_mount_targets() || b.no_mount_targets());
   both.set_snapshot_directory_disabled(a.snapshot_directory_disabled() ||
                                        b.snapshot_directory_disabled());
@@ -184,6 +234,7 @@ pb::AccessRules IntersectAccessRules(const pb::AccessRules& a, const pb::AccessR
 
 void CopyAdmittedClients(const pb::AccessRules& from, pb::AccessRules& to) {
   to.set_any_client(from.any_client());
+  to.set_client_networks_only(from.client_networks_only());
   *to.mutable_clients() = from.clients();
   ShrinkAccessRules(kMaxAccessRulesBytes, to);
 }
@@ -194,6 +245,7 @@ void InheritAccessRules(Draft& draft, const std::string& source, pb::AccessRules
   pb::InheritedAccess& inherited = *copy.mutable_inherited_access();
   if (rules.snapshot_directory_disabled() && !inherited.rules().snapshot_directory_disabled())
     DisableSnapshotDirectory(draft, copy);
+  if (rules.client_networks_only()) copy.set_client_networks_only(true);
   inherited.set_source(source);
   inherited.clear_rules();
   if (inherited.policies_overridden()) rules.clear_policies();

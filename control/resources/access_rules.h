@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "control/records/draft.h"
@@ -24,8 +25,12 @@ bool IsServedAtHostAddresses(Draft& draft, const pb::EfsFileSystem& file_system)
 // Rules with its policies alone, own and inherited.
 pb::AccessRules PolicyRulesOf(const pb::EfsFileSystem& file_system, const std::string& region);
 
+// With the client networks in the place of "all addresses", where that stands for them.
+pb::AccessRules WithClientNetworks(pb::AccessRules rules, const std::vector<std::string>& networks);
+
 // Admits what both admit.
-pb::AccessRules IntersectAccessRules(const pb::AccessRules& a, const pb::AccessRules& b);
+pb::AccessRules IntersectAccessRules(pb::AccessRules a, pb::AccessRules b,
+                                     const std::vector<std::string>& client_networks);
 
 void CopyAdmittedClients(const pb::AccessRules& from, pb::AccessRules& to);
 

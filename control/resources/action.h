@@ -53,9 +53,8 @@ struct Subnet {
   std::string ipv6_cidr = {};  // "fd00:1::100/120"
 };
 struct Network {
-  std::string region;  // "us-east-1"
-  std::string vpc;     // "vpc-" and 17 hex digits
-  std::string cidr;
+  std::string region;           // "us-east-1"
+  std::string vpc;              // "vpc-" and 17 hex digits
   std::vector<Subnet> subnets;  // one for each zone
   int nfs_port = 2049;          // of the front-ends
   std::string kms = {};         // endpoint of the KMS that has taken the place of the cluster's own

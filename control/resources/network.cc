@@ -16,9 +16,6 @@ namespace {
 
 constexpr size_t kIdDigits = 17;  // as AWS's
 
-// Subnets may lie anywhere; clients only want to see that the network has them.
-constexpr char kWholeCidr[] = "0.0.0.0/0";
-
 std::string IdOf(const std::string& prefix, const std::string& cluster_id,
                  const std::string& what) {
   const std::string text = absl::StrCat(cluster_id, "/", prefix, what);
@@ -54,7 +51,6 @@ pb::EfsNetwork NetworkRecordOf(const Network& network, const pb::EfsNetwork& add
   pb::EfsNetwork record;
   record.set_region(network.region);
   record.set_vpc(network.vpc);
-  record.set_cidr(network.cidr);
   record.set_nfs_port(static_cast<uint32_t>(network.nfs_port));
   record.set_kms(network.kms);
   for (const Subnet& subnet : network.subnets) {
@@ -71,8 +67,7 @@ pb::EfsNetwork NetworkRecordOf(const Network& network, const pb::EfsNetwork& add
 
 Network NetworkIn(const pb::EfsNetwork& record) {
   Network network{
-      record.region(), record.vpc(), record.cidr(), {}, static_cast<int>(record.nfs_port()),
-      record.kms()};
+      record.region(), record.vpc(), {}, static_cast<int>(record.nfs_port()), record.kms()};
   for (const pb::EfsNetwork::Subnet& subnet : record.subnets()) {
     network.subnets.push_back(
         {subnet.id(), subnet.zone(), subnet.zone_id(), subnet.cidr(), subnet.ipv6_cidr()});
@@ -88,7 +83,6 @@ Network MakeNetwork(const std::string& cluster_id, const std::string& region,
   network.region = region;
   network.nfs_port = nfs_port;
   network.vpc = IdOf("vpc-", cluster_id, "");
-  network.cidr = kWholeCidr;
   for (const ZoneSubnet& range : subnets) {
     auto subnet = std::ranges::find(network.subnets, range.zone, &Subnet::zone);
     if (subnet == network.subnets.end()) {

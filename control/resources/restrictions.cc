@@ -10,6 +10,7 @@
 #include "common/random.h"
 #include "control/records/typed_records.h"
 #include "control/resources/access_rules.h"
+#include "control/resources/client_networks.h"
 #include "control/resources/export_policy.h"
 #include "control/resources/security_groups.h"
 #include "metadata/client/admission.h"
@@ -64,7 +65,7 @@ absl::Status PutOwnSecurityGroup(Draft& draft, const pb::EfsFileSystem& file_sys
   if (IsServedAtHostAddresses(draft, file_system)) {
     return absl::FailedPreconditionError(
         file_system.id() +
-        " is served at the hosts' own addresses, which admit every network. "
+        " is served at the hosts' own addresses, which have no security groups. "
         "First run `openefs cluster set --first-file-system closed`");
   }
   const std::string& account = file_system.account();
@@ -110,10 +111,14 @@ absl::Status AttachOwnSecurityGroup(metadata::RecordStore& records, const std::s
   });
 }
 
+bool AdmitsNobody(const pb::AccessRules& rules) {
+  return !rules.any_client() && rules.clients().empty();
+}
+
 std::string WhoCanMountText(const pb::AccessRules& rules, bool is_replica) {
   constexpr int kMostNamedNetworks = 8;
   const auto& clients = rules.clients();
-  if (!rules.any_client() && clients.empty()) {
+  if (AdmitsNobody(rules)) {
     return absl::StrCat(
         "Only tunnels with an access key can mount it, because ",
         rules.no_mount_targets() ? "it has no mount target." : "its mount targets admit nobody.");
@@ -140,7 +145,7 @@ std::string WhoCanMountText(const pb::AccessRules& rules, bool is_replica) {
 absl::StatusOr<std::string> ClosedFamiliesText(metadata::RecordStore& records,
                                                const std::string& file_system,
                                                const pb::AccessRules& rules) {
-  if (!rules.any_client() && rules.clients().empty()) return "";
+  if (AdmitsNobody(rules)) return "";
   std::set<IpFamily> closed;
   OPENEFS_RETURN_IF_ERROR(ForEachIndexedRecord<pb::EfsMountTarget>(
       records, efs_keys::MountTargetsOf(file_system), [&](const pb::EfsMountTarget& target) {
@@ -159,10 +164,14 @@ absl::StatusOr<std::string> ClosedFamiliesText(metadata::RecordStore& records,
 absl::Status RestrictFileSystem(metadata::RecordStore& records, const std::string& account,
                                 const std::string& id, const Restrictions& restrictions) {
   OPENEFS_RETURN_IF_ERROR(DecideOrFail(records, [&](Draft& draft) {
-    const auto file_system = draft.Find<pb::EfsFileSystem>(efs_keys::FileSystem(account, id));
+    auto file_system = draft.Find<pb::EfsFileSystem>(efs_keys::FileSystem(account, id));
     if (!file_system) return absl::NotFoundError("there is no file system " + id);
     if (file_system->state() != pb::EFS_AVAILABLE)
       return absl::FailedPreconditionError(id + " is not available");
+    if (restrictions.client_networks_only) {
+      file_system->set_client_networks_only(true);
+      draft.Put(efs_keys::FileSystem(account, id), *file_system);
+    }
     if (!restrictions.networks.empty())
       OPENEFS_RETURN_IF_ERROR(PutOwnSecurityGroup(draft, *file_system, restrictions.networks));
     if (!restrictions.read_only && !restrictions.root_squash) return absl::OkStatus();
@@ -176,7 +185,14 @@ absl::Status RestrictFileSystem(metadata::RecordStore& records, const std::strin
 
 absl::StatusOr<std::string> SummarizeAccess(metadata::RecordStore& records,
                                             const pb::EfsFileSystem& file_system) {
-  OPENEFS_ASSIGN_OR_RETURN(const pb::AccessRules rules, ReadAccessRules(records, file_system));
+  OPENEFS_ASSIGN_OR_RETURN(const pb::AccessRules stored, ReadAccessRules(records, file_system));
+  OPENEFS_ASSIGN_OR_RETURN(const auto networks, ReadClientNetworks(records));
+  const pb::AccessRules rules = WithClientNetworks(stored, networks);
+  if (AdmitsNobody(rules) && !AdmitsNobody(stored)) {
+    return absl::StrCat(
+        "No other host can mount it without an access key, because no client ",
+        "network reaches it: see --client-networks in `openefs cluster set --help`.");
+  }
   OPENEFS_ASSIGN_OR_RETURN(const auto of_access_points,
                            records.List(efs_keys::MountTargetsOf(file_system.id()) + "~", "", 1));
   OPENEFS_ASSIGN_OR_RETURN(const std::string closed,

@@ -17,8 +17,11 @@ struct Restrictions {
   std::vector<std::string> networks;  // CIDR blocks
   std::optional<bool> read_only;
   std::optional<bool> root_squash;
+  bool client_networks_only = false;
 
-  bool empty() const { return networks.empty() && !read_only && !root_squash; }
+  bool empty() const {
+    return networks.empty() && !read_only && !root_squash && !client_networks_only;
+  }
 };
 
 // The networks replace the security groups of its mount targets, except those that a user has

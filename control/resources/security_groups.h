@@ -13,7 +13,7 @@ namespace openefs::control {
 inline constexpr char kDefaultSecurityGroup[] = "default";  // its name
 
 // Of a mount target that names none. Every account has one: it is created when it is first looked
-// for, and lets everybody in.
+// for, with a rule for all addresses.
 using metadata::DefaultSecurityGroupId;
 
 std::optional<pb::EfsSecurityGroup> FindSecurityGroup(Draft& records, const std::string& account,

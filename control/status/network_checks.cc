@@ -3,10 +3,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/provisioning/host_access.h"
 #include "control/status/front_end_list.h"
 #include "control/status/health_checks.h"
 #include "control/status/phrases.h"
+#include "metadata/client/client_networks.h"
 #include "metadata/client/mount_addresses.h"
 #include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
@@ -48,17 +48,21 @@ void HealthChecks::CheckMountAddresses() {
 }
 
 void HealthChecks::CheckOpenFileSystems() {
-  if (!seen_.open_file_system.empty()) {
-    Advise(absl::StrCat("The first file system, ", seen_.open_file_system,
-                        ", is open to any root that can reach a host's own address."),
-           {kCloseFirstFileSystemCommand, "its mount targets keep working"});
+  const auto serves_nfs = [](const pb::FrontEnd& each) { return !each.tunnel_only(); };
+  if (seen_.client_networks && seen_.client_networks->empty() &&
+      std::ranges::any_of(seen_.front_ends.front_ends(), serves_nfs)) {
+    Advise("The hosts are in no private network, so the cluster has no client networks.",
+           {"openefs cluster set --help", "name them with --client-networks"});
   }
-  const std::set<std::string>& open = seen_.open_at_mount_targets;
+  const std::set<std::string>& open = seen_.open_file_systems;
   if (open.empty()) return;
-  Advise(absl::StrCat("The mount targets of ", absl::StrJoin(open, ", "),
-                      open.size() >= kMostOpenFileSystems ? " and perhaps others" : "",
-                      " are open to every network, also for root."),
-         {"openefs fs update --help", "restrict each with --allow or --root-squash"});
+  Advise(absl::StrCat("Clients of every network can mount ", absl::StrJoin(open, ", "), "."),
+         {absl::StrCat("openefs fs update ", *open.begin(), " --client-networks-only"),
+          absl::StrCat(
+              open.size() > 1 ? "and likewise the others; " : "",
+              "it cuts off the clients outside the client networks (",
+              metadata::NetworksText(seen_.client_networks.value_or(std::vector<std::string>())),
+              ")")});
 }
 
 }  // namespace openefs::control

@@ -57,8 +57,8 @@ struct Observation {
   std::vector<std::string> late_replicas;  // the ids of their sources
   std::vector<std::string> paused_replicas;
   std::vector<std::string> partial_replicas;
-  std::string open_file_system;                 // the first, if it admits any root
-  std::set<std::string> open_at_mount_targets;  // some file systems that admit any root there
+  std::set<std::string> open_file_systems;  // that admit clients beyond the client networks
+  std::optional<std::vector<std::string>> client_networks;  // unset: they were not read
   pb::EfsNetwork network;
   std::vector<pb::EfsFileSystem> with_unchosen_ports;    // some of earlier releases that take any
   std::vector<pb::EfsMountTarget> conflicting_targets;   // some whose addresses others have

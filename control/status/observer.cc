@@ -17,6 +17,7 @@
 #include "control/repair/reconciled_nodes.h"
 #include "control/replication/configuration.h"
 #include "control/replication/lag.h"
+#include "control/resources/client_networks.h"
 #include "control/status/front_end_list.h"
 #include "metadata/contract/features.h"
 #include "metadata/secrets/notice_settings_record.h"
@@ -132,7 +133,6 @@ absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen
   const auto awaited = AwaitedHosts(records);
   if (!awaited.ok()) return awaited.status();
   if (*awaited > 0) seen.missing_hosts = MissingHosts(seen.state.map(), *awaited);
-  OPENEFS_ASSIGN_OR_RETURN(seen.open_file_system, FindOpenFirstFileSystem(records));
   OPENEFS_RETURN_IF_ERROR(FindLateReplicas(records, seen));
   return FindUnusedZones(records, seen);
 }
@@ -147,8 +147,9 @@ absl::Status ReadAddressRecords(metadata::RecordStore& records, Observation& see
     const auto target = key.empty() ? std::nullopt : draft.Find<pb::EfsMountTarget>(key);
     if (target) seen.conflicting_targets.push_back(*target);
   }
+  seen.client_networks = ReadClientNetworks(draft);
   if (!absl::IsDataLoss(draft.status())) OPENEFS_RETURN_IF_ERROR(draft.status());
-  OPENEFS_ASSIGN_OR_RETURN(seen.open_at_mount_targets, FindOpenFileSystems(records, seen.network));
+  OPENEFS_ASSIGN_OR_RETURN(seen.open_file_systems, FindOpenFileSystems(records, seen.network));
   // Without them, disks that do not answer only lack their paths.
   for (const auto& [node, location] : ReadNodeLocations(records).value_or(NodeLocations()))
     seen.directories[node] = location.directory();

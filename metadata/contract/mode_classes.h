@@ -11,8 +11,6 @@ constexpr uint32_t DecidingGid(uint32_t mode, uint32_t gid) {
 }
 
 // Whether everybody may read the file, and either everybody or nobody may execute it.
-constexpr bool IsPublic(uint32_t mode) {
-  return (mode & 0555) == 0555 || (mode & 0555) == 0444;
-}
+constexpr bool IsPublic(uint32_t mode) { return (mode & 0555) == 0555 || (mode & 0555) == 0444; }
 
 }  // namespace openefs::metadata

@@ -77,15 +77,17 @@ bool SaysAvailable(const pb::ChangeRecords& records) {
          change.key() == efs_keys::MountTarget(target.account(), target.id());
 }
 
-bool ReportsBucketUse(const pb::ChangeRecords& records) {
-  return records.changes_size() == 1 && records.changes(0).key() == bucket_keys::kUse &&
-         !records.changes(0).remove() &&
-         pb::BucketUse().ParseFromString(records.changes(0).value());
+template <typename Message>
+bool Reports(const pb::ChangeRecords& records, std::string_view key) {
+  return records.changes_size() == 1 && records.changes(0).key() == key &&
+         !records.changes(0).remove() && Message().ParseFromString(records.changes(0).value());
 }
 
 bool IsFrontEndsWork(const pb::Operation& operation) {
+  const pb::ChangeRecords& records = operation.change_records();
   return operation.has_renew_leases() || operation.has_read_records() ||
-         ReportsBucketUse(operation.change_records()) || SaysAvailable(operation.change_records());
+         Reports<pb::BucketUse>(records, bucket_keys::kUse) ||
+         Reports<pb::HostNetworks>(records, efs_keys::HostNetworks()) || SaysAvailable(records);
 }
 
 // `node` is a front-end or a data node.

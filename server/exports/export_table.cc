@@ -16,6 +16,7 @@
 #include "common/policy/context.h"
 #include "common/volume_tags.h"
 #include "metadata/client/admission.h"
+#include "metadata/client/client_networks.h"
 #include "metadata/client/effective_throughput.h"
 #include "metadata/client/find_record.h"
 #include "metadata/client/legacy_paths.h"
@@ -39,6 +40,11 @@ namespace {
 constexpr char kRefused[] = "refused";
 
 bool IsTunnel(const std::string& address) { return address == rpc::kTunnelAddress; }
+
+// A host connects to an address of its own from that same address.
+bool IsOwnHost(const Arrival& arrival) {
+  return arrival.peer == arrival.address || metadata::IsLoopback(arrival.peer);
+}
 
 // A copy that is still being filled has its fs_id already.
 bool IsServable(const pb::EfsFileSystem& file_system) {
@@ -85,7 +91,7 @@ ExportTable::ExportTable(Services* services, metadata::Vault* vault,
           {efs_keys::Addresses(), efs_keys::AllMountTargets(), efs_keys::AllFileSystems(),
            efs_keys::AllSecurityGroups(), efs_keys::AccessKeys(), efs_keys::KmsKeys(),
            efs_keys::Network(), efs_keys::Settings(), efs_keys::Maintenance(),
-           home_directory_keys::AllUserGroups()},
+           efs_keys::AllAccessPointDeletions(), home_directory_keys::AllUserGroups()},
           [this, on_records = std::move(on_records)](const std::vector<metadata::Record>& news) {
             own_keys_.Take(news);
             metadata::ForgetDeletedFileSystems(news, outside_kms_.get());
@@ -146,22 +152,32 @@ bool ExportTable::Matters(const metadata::Record& record) {
   if (record.key.starts_with(efs_keys::MountTargets(efs_keys::kUsualAccount))) {
     mount_targets_.Take(record);
   }
-  // Who was let in at a mount target stays.
-  return !record.key.starts_with(efs_keys::AllSecurityGroups()) || !legacy_paths_.empty();
+  return true;
 }
 
 absl::Status ExportTable::Accept(const Arrival& arrival) const {
   if (IsTunnel(arrival.address)) return absl::OkStatus();
   const std::optional<Destination> to = DestinationOf(arrival.address);
   if (!to) return absl::NotFoundError("nothing is exported at this address");
-  return Admits(to->mount_target, arrival);
+  return Admits(*to, arrival);
 }
 
-absl::Status ExportTable::Admits(const pb::EfsMountTarget& target, const Arrival& arrival) const {
-  return CheckSecurityGroups(target, nfs_port_, arrival.peer, [&](const std::string& id) {
-    return FindRecord<pb::EfsSecurityGroup>(records_,
-                                            efs_keys::SecurityGroup(target.account(), id));
-  });
+absl::Status ExportTable::Admits(const Destination& to, const Arrival& arrival) const {
+  const pb::EfsMountTarget& target = to.mount_target;
+  const auto admits = [&](bool is_in_reach) {
+    return CheckSecurityGroups(target, nfs_port_, {arrival.peer, is_in_reach}, [&](const auto& id) {
+      return FindRecord<pb::EfsSecurityGroup>(records_,
+                                              efs_keys::SecurityGroup(target.account(), id));
+    });
+  };
+  const absl::Status from_anywhere = admits(true);
+  if (!from_anywhere.ok() || !to.file_system.client_networks_only()) return from_anywhere;
+  if (IsOwnHost(arrival) || IsInheritedClient(to.file_system, target, arrival.peer) ||
+      admits(false).ok())
+    return absl::OkStatus();
+  const auto hosts = FindRecord<pb::HostNetworks>(records_, efs_keys::HostNetworks());
+  return metadata::CheckClientNetworks(Settings(), hosts.value_or(pb::HostNetworks()),
+                                       arrival.peer);
 }
 
 boost::asio::awaitable<bool> ExportTable::Identify(std::optional<std::string> certificate,
@@ -227,10 +243,15 @@ boost::asio::awaitable<bool> ExportTable::EnterIfAllowed(const Destination& to, 
   if (arrival->access_point.empty() || !arrival->refused.empty()) co_return true;
   // Nothing is made for somebody who may not mount.
   if (!RightsOf(*arrival, to.file_system, to.mount_target).mount) co_return true;
+  arrival->deletions = DeletionsOf(arrival->access_point);
   const absl::Status entered = co_await EnterAccessPoint(*services_, to.file_system, arrival);
   // For as long as the connection lasts: without its directory it must not get another one.
   if (absl::IsPermissionDenied(entered)) arrival->refused = std::string(entered.message());
   co_return entered.ok() || !arrival->refused.empty();
+}
+
+uint64_t ExportTable::DeletionsOf(const std::string& access_point) const {
+  return records_.Find(efs_keys::AccessPointDeletions(access_point)).revision;
 }
 
 bool ExportTable::IsReady() const {
@@ -266,6 +287,8 @@ std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
   const std::string& access_point = to->mount_target.access_point();
   const bool leads_there = access_point.empty() || access_point == arrival.access_point;
   if (!leads_there && arrival.refused.empty()) return nullptr;
+  // Its access point may be gone. If not, the client gets it again with its next connection.
+  if (arrival.root && arrival.deletions != DeletionsOf(arrival.access_point)) return nullptr;
   policy::MountRights rights = arrival.refused.empty()
                                    ? RightsOf(arrival, to->file_system, to->mount_target)
                                    : policy::MountRights{.reason = arrival.refused};
@@ -318,7 +341,8 @@ FileSystemId ExportTable::ResolveLegacyPath(std::string_view name) const {
 }
 
 // Whether the file system has mount targets, and none of them would give the client all of it.
-bool ExportTable::IsShutOut(const Arrival& arrival, const std::string& file_system) const {
+bool ExportTable::IsShutOut(const Arrival& arrival, const std::string& file_system,
+                            const pb::EfsFileSystem& record) const {
   std::set<std::string> keys;
   {
     MutexLock lock(mu_);
@@ -328,10 +352,10 @@ bool ExportTable::IsShutOut(const Arrival& arrival, const std::string& file_syst
   for (const std::string& key : keys) {
     const auto target = FindRecord<pb::EfsMountTarget>(records_, key);
     if (!target || target->file_system() != file_system) continue;
-    if (target->access_point().empty() && Admits(*target, arrival).ok()) return false;
+    if (target->access_point().empty() && Admits({record, *target}, arrival).ok()) return false;
     has_targets = true;
   }
-  return has_targets;
+  return has_targets || !Admits({record, {}}, arrival).ok();
 }
 
 // To the client it is the same server, so the scope stays. All else is the file system's own.
@@ -368,10 +392,11 @@ std::shared_ptr<const Export> ExportTable::FindLegacyPath(const Arrival& arrival
   SetDataKey(fs, exported.get());
   SetTraffic(fs, exported.get());
   SetFileAudit(fs, arrival, exported.get());
-  GrantRights(IsShutOut(arrival, name) ? policy::MountRights{.reason = "no mount target of " +
-                                                                       name + " admits the client"}
-                                       : RightsOf(arrival, fs, {}),
-              exported.get());
+  GrantRights(
+      IsShutOut(arrival, name, fs)
+          ? policy::MountRights{.reason = "no mount target of " + name + " admits the client"}
+          : RightsOf(arrival, fs, {}),
+      exported.get());
   exported->is_legacy_path = true;
   return exported;
 }

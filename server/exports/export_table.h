@@ -99,9 +99,10 @@ class ExportTable final : public ExportSource {
   void SetTraffic(const pb::EfsFileSystem& file_system, Export* exported) const;
   policy::MountRights RightsOf(const Arrival& arrival, const pb::EfsFileSystem& file_system,
                                const pb::EfsMountTarget& target) const;
-  absl::Status Admits(const pb::EfsMountTarget& target, const Arrival& arrival) const;
-  bool IsShutOut(const Arrival& arrival, const std::string& file_system) const
-      ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status Admits(const Destination& to, const Arrival& arrival) const;
+  uint64_t DeletionsOf(const std::string& access_point) const;
+  bool IsShutOut(const Arrival& arrival, const std::string& file_system,
+                 const pb::EfsFileSystem& record) const ABSL_LOCKS_EXCLUDED(mu_);
 
   // Constant.
   Services* const services_;

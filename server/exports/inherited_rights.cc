@@ -12,13 +12,6 @@
 namespace openefs::nfs4 {
 namespace {
 
-bool ListsClient(const pb::AccessRules& rules, const std::string& client) {
-  return std::ranges::any_of(rules.clients(), [&](const std::string& block) {
-    const auto range = IpRange::Parse(block);
-    return range && range->Contains(client);
-  });
-}
-
 // A Deny may match the source's ARN or tags and not the copy's, so the policy sees the source's.
 policy::Request AsMountOfSource(policy::Request mount, const pb::AccessRules::Policy& source) {
   mount.resource = policy::FileSystemArn(source.region(), source.account(), source.file_system());
@@ -33,6 +26,15 @@ policy::Request AsMountOfSource(policy::Request mount, const pb::AccessRules::Po
 
 }  // namespace
 
+bool IsInheritedClient(const pb::EfsFileSystem& copy, const pb::EfsMountTarget& target,
+                       const std::string& client) {
+  return metadata::InheritsClients(copy, target, FamilyOf(client)) &&
+         std::ranges::any_of(copy.inherited_access().rules().clients(), [&](const auto& block) {
+           const auto range = IpRange::Parse(block);
+           return range && range->Contains(client);
+         });
+}
+
 policy::MountRights LimitToInheritedRights(policy::MountRights rights,
                                            const pb::EfsFileSystem& copy,
                                            const pb::EfsMountTarget& target,
@@ -42,7 +44,7 @@ policy::MountRights LimitToInheritedRights(policy::MountRights rights,
   // Inherited addresses stand for security groups, which tunnels bypass.
   const bool goes_by_address =
       !mount.via_tunnel && metadata::InheritsClients(copy, target, FamilyOf(mount.source_ip));
-  if (goes_by_address && !ListsClient(inherited.rules(), mount.source_ip)) {
+  if (goes_by_address && !IsInheritedClient(copy, target, mount.source_ip)) {
     return {.reason =
                 absl::StrCat("this copy admits only the clients of its source ", inherited.source(),
                              ": see `openefs fs describe ", copy.id(), "`")};

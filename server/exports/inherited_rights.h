@@ -7,6 +7,10 @@
 
 namespace openefs::nfs4 {
 
+// Whether a copy admits only its source's clients at `target`, and this is one of them.
+bool IsInheritedClient(const pb::EfsFileSystem& copy, const pb::EfsMountTarget& target,
+                       const std::string& client);
+
 // What remains of the `rights` that the copy's own policy gives for `mount`.
 policy::MountRights LimitToInheritedRights(policy::MountRights rights,
                                            const pb::EfsFileSystem& copy,

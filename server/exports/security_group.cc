@@ -10,16 +10,17 @@ namespace openefs::nfs4 {
 namespace {
 
 bool Names(const google::protobuf::RepeatedPtrField<std::string>& cidrs,
-           const std::string& client) {
+           const NetworkClient& client) {
   return std::any_of(cidrs.begin(), cidrs.end(), [&](const std::string& cidr) {
     const std::optional<IpRange> range = IpRange::Parse(cidr);
-    return range && range->Contains(client);
+    return range && range->Contains(client.address) &&
+           (client.is_in_reach || range->prefix_length() > 0);
   });
 }
 
 }  // namespace
 
-bool LetsIn(const pb::EfsSecurityGroup& group, uint16_t port, const std::string& client) {
+bool LetsIn(const pb::EfsSecurityGroup& group, uint16_t port, const NetworkClient& client) {
   return std::any_of(group.ingress().begin(), group.ingress().end(),
                      [&](const pb::EfsSecurityGroup::Rule& rule) {
                        return metadata::CoversNfs(rule, port) && Names(rule.cidrs(), client);
@@ -27,9 +28,9 @@ bool LetsIn(const pb::EfsSecurityGroup& group, uint16_t port, const std::string&
 }
 
 absl::Status CheckSecurityGroups(
-    const pb::EfsMountTarget& target, uint16_t port, const std::string& client,
+    const pb::EfsMountTarget& target, uint16_t port, const NetworkClient& client,
     absl::FunctionRef<std::optional<pb::EfsSecurityGroup>(const std::string& id)> find) {
-  if (target.security_groups().empty()) return absl::OkStatus();
+  if (target.security_groups().empty() && client.is_in_reach) return absl::OkStatus();
   std::string hint;
   for (const std::string& id : target.security_groups()) {
     const pb::EfsSecurityGroup group = find(id).value_or(pb::EfsSecurityGroup());

@@ -32,6 +32,7 @@ struct Arrival {
   std::optional<pb::FileRef> root = {};          // of the access point
   std::string root_path = {};                    // of the access point
   std::optional<pb::Credentials> identity = {};  // of the access point
+  uint64_t deletions = 0;  // revision of its efs_keys::AccessPointDeletions before it was read
 };
 
 // Any thread.

@@ -96,7 +96,9 @@ class Mount final : public rpc::ConnectionState {
     const uint64_t version = exports_->version();
     if (version == version_) return;
     version_ = version;
-    std::shared_ptr<const Export> latest = exports_->Find(arrival_);
+    const absl::Status accepted = exports_->Accept(arrival_);
+    if (absl::IsPermissionDenied(accepted) && !ended_) log_->TurnedAway(arrival_, accepted);
+    std::shared_ptr<const Export> latest = accepted.ok() ? exports_->Find(arrival_) : nullptr;
     ended_ = latest == nullptr || (exported_ != nullptr && latest->scope != exported_->scope);
     if (ended_) return;
     if (exported_ == nullptr || !SameRights(*latest, *exported_)) log_->Decided(arrival_, *latest);

@@ -177,6 +177,7 @@ std::optional<ApiError> AddFileSystem(const Call& call, pb::EfsFileSystem* file_
   file_system->set_id("fs-" + call.fresh_id);
   file_system->set_account(account);
   file_system->set_creation_token(token);
+  file_system->set_client_networks_only(true);
   file_system->set_created_ms(static_cast<uint64_t>(call.services.clock.WallMs()));
   if (auto error = SetZone(call, file_system)) return error;
   if (auto error = AddTags(call, file_system->mutable_tags())) return error;

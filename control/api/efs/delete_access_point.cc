@@ -6,7 +6,7 @@
 
 namespace openefs::control::efs {
 
-// Its directory stays, and so do clients until they disconnect.
+// Its directory stays.
 ApiResult DeleteAccessPoint(const Call& call) {
   const std::string id = call.input.Text("AccessPointId");
   const auto access_point = FindAccessPoint(call, id);
@@ -21,6 +21,7 @@ ApiResult DeleteAccessPoint(const Call& call) {
   call.records.Remove(efs_keys::AccessPoint(account, access_point->id()));
   call.records.Remove(efs_keys::AccessPointOf(access_point->file_system(), access_point->id()));
   call.records.Remove(efs_keys::ClientToken(account, access_point->client_token()));
+  call.records.PutText(efs_keys::AccessPointDeletions(access_point->id()), access_point->id());
   if (auto file_system = FindFileSystem(call, access_point->file_system())) {
     file_system->set_access_points(file_system->access_points() - 1);
     file_system->mutable_access_point_rates()->erase(access_point->id());

@@ -50,7 +50,7 @@ struct Fixture {
   const Clock* const clock;
   SystemGroup metadata;
   metadata::RecordStore records{&metadata};
-  Network network{"us-east-1", "vpc-0123456789abcdef0", "127.0.0.0/8", {}};
+  Network network{"us-east-1", "vpc-0123456789abcdef0", {}};
   ApiLimits limits;
   ApiServices services{records, network, limits, *clock, *SystemRandom::Get(), metadata};
 };

@@ -127,7 +127,7 @@ struct ApiWorld {
   MortalClient client;
   metadata::RecordStore records{&client};
   openefs::testing::MemoryBlobs blobs;
-  const Network network{"us-east-1", "vpc-0123456789abcdef0", "127.0.0.0/8", {}};
+  const Network network{"us-east-1", "vpc-0123456789abcdef0", {}};
   ApiLimits limits;
   ManualClock clock;
   ApiServices services{records, network, limits, clock, *SystemRandom::Get(), client};

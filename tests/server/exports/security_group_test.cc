@@ -18,7 +18,7 @@ pb::EfsSecurityGroup Group(const std::string& protocol, int from, int to, const 
 
 TEST_CASE("security groups: a rule for TCP, the port and the client") {
   const auto lets_in = [](const pb::EfsSecurityGroup& group) {
-    return LetsIn(group, 12049, "10.0.1.7");
+    return LetsIn(group, 12049, {"10.0.1.7"});
   };
   CHECK(lets_in(Group("tcp", 2049, 2049, "10.0.0.0/16")));
   CHECK(lets_in(Group("tcp", 12000, 13000, "10.0.1.7/32")));
@@ -35,11 +35,11 @@ TEST_CASE("security groups: a rule for TCP, the port and the client") {
 
 TEST_CASE("security groups: one rule that lets in is enough") {
   pb::EfsSecurityGroup group = Group("tcp", 22, 22, "0.0.0.0/0");
-  CHECK_FALSE(LetsIn(group, 2049, "10.0.1.7"));
+  CHECK_FALSE(LetsIn(group, 2049, {"10.0.1.7"}));
   *group.add_ingress() = Group("tcp", 2049, 2049, "10.0.1.7/32").ingress(0);
-  CHECK(LetsIn(group, 2049, "10.0.1.7"));
-  CHECK(LetsIn(group, 2049, "192.0.2.1"));
-  CHECK_FALSE(LetsIn(group, 2049, "10.0.1.8"));
+  CHECK(LetsIn(group, 2049, {"10.0.1.7"}));
+  CHECK(LetsIn(group, 2049, {"192.0.2.1"}));
+  CHECK_FALSE(LetsIn(group, 2049, {"10.0.1.8"}));
 }
 
 }  // namespace

@@ -42,7 +42,6 @@ struct EfsFixture {
   metadata::RecordStore records{&cluster};
   Network network{"us-east-1",
                   "vpc-0123456789abcdef0",
-                  "127.0.0.0/8",
                   {{"subnet-00000000000000001", "az-1", "use1-az1", "127.1.0.0/16"},
                    {"subnet-00000000000000002", "az-2", "use1-az2", "127.2.0.0/16"},
                    {"subnet-00000000000000003", "az-3", "use1-az3", "127.3.0.0/29"}}};

@@ -1,0 +1,32 @@
+#include "cli/cluster/client_networks.h"
+
+#include "absl/strings/str_cat.h"
+#include "cli/input/network_option.h"
+#include "cli/output/notice.h"
+#include "control/resources/client_networks.h"
+#include "metadata/client/client_networks.h"
+
+namespace openefs::cli {
+
+void AddClientNetworksOption(CLI::App& command, std::vector<std::string>* networks) {
+  command
+      .add_option("--client-networks", *networks,
+                  "All networks whose clients may mount by default, such as "
+                  "hosts,10.8.0.0/16,2001:db8::/48. `hosts`, the default, stands for the hosts' "
+                  "own private networks")
+      ->allow_extra_args(false)
+      ->delimiter(',')
+      ->transform(CLI::Validator(ParseClientNetworkOption, "NETWORK"));
+}
+
+void PrintClientNetworksNotice(metadata::MetadataClient& client) {
+  metadata::RecordStore records(&client);
+  const auto networks = control::ReadClientNetworks(records);
+  if (!networks.ok()) return;
+  PrintNotice(absl::StrCat(
+      networks->empty() ? "This host is in no private network, so no other host can mount yet."
+                        : absl::StrCat("Client networks: ", metadata::NetworksText(*networks), "."),
+      " To admit others, see --client-networks in `openefs cluster set --help`."));
+}
+
+}  // namespace openefs::cli
