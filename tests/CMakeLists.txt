@@ -240,6 +240,7 @@ if(NOT OPENEFS_SANITIZE)
   openefs_cli_test(efs_sequences_test 600)
   openefs_cli_test(efs_test 600)
   openefs_cli_test(exports_test 600)
+  openefs_cli_test(client_networks_test 300)
   openefs_cli_test(home_directories_test 600)
   long_test("hosts: leaders in the clients' zones" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/cli/client_zones_test.py $<TARGET_FILE:openefs> -v)

@@ -90,6 +90,8 @@ void PrintTotals(const Observation& seen) {
              control::Counted(seen.data_nodes.size(), "reachable data node"));
   for (const std::string& line : control::DescribeBucketCosts(seen)) SafePrintf("%s\n", line);
   for (const std::string& line : control::DescribeProgress(seen)) SafePrintf("%s\n", line);
+  if (seen.client_networks && !seen.client_networks->empty())
+    SafePrintf("Client networks: %s\n", absl::StrJoin(*seen.client_networks, ", "));
   SafePrintf("Root key: %s\n", RootKeyLine(seen.root_key, seen.release.has_value()));
   SafePrintf("Notices: %s\n", seen.sends_notices ? "on" : "off; see `openefs notices set --help`");
 }

@@ -331,6 +331,8 @@ json::object DescribeCluster(const MetadataNodes& metadata, const Observation& s
   DescribeHosts(seen, status);
   status["disks"] = DescribeDisks(seen, verdict);
   status["usable_space"] = DescribeUsableSpace(seen);
+  if (const auto& networks = seen.client_networks)
+    status["client_networks"] = boost::json::array(networks->begin(), networks->end());
   status["bucket"] = DescribeBucket(seen);
   status["progress"] = AsJsonArray(DescribeProgress(seen));
   status["rebalancing_seconds_left"] = seen.rebalancing.SecondsLeft(state->time_ms());

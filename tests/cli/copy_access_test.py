@@ -235,10 +235,6 @@ class Copies(unittest.TestCase):
     def test_one_command_closes_the_first_file_system(self):
         east = self.east
         first = east.efs.describe_file_systems(CreationToken="first-file-system")["FileSystems"][0]["FileSystemId"]
-
-        def warns():
-            return f"{first}, is open to any root" in east.run("cluster", "status").stdout
-        self.assertTrue(warns())
         self.assertEqual(east.ask("127.0.0.1", ANN, write), nfs.OK)
         self.assertEqual(east.readers(east.restore(east.back_up(first))), {ANN, BOB, STRANGER})
         with nfs.mount("127.0.0.1", east.nfs_port) as mounted:
@@ -246,14 +242,11 @@ class Copies(unittest.TestCase):
             self.soon(lambda: read(mounted), ACCESS)
         east.command("cluster", "set", "--throughput-limits", "off")
         self.assertEqual(east.ask("127.0.0.1", ANN), ACCESS)
-        self.assertFalse(warns())
         self.assertEqual(dev.nfs_null("127.0.0.1", east.nfs_port), 0, "`join` and `restart` probe this address")
         self.assertEqual(east.readers(first), {ANN, BOB, STRANGER})
 
         east.command("cluster", "set", "--first-file-system", "open")
         self.soon(lambda: east.ask("127.0.0.1", ANN), SECRET)
-        east.efs.put_file_system_policy(FileSystemId=first, Policy=deny("ClientRootAccess"))
-        self.assertFalse(warns())
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "common/policy/mount_rights.h"
 #include "control/backup/restore_settings.h"
 #include "control/provisioning/bootstrap.h"
@@ -73,6 +74,33 @@ TEST_CASE("a replica from before the upgrade inherits only if nobody can mount i
   CHECK_FALSE(inherits());  // its source is not upgraded yet
   offer.mutable_access_rules()->set_no_mount_targets(true);
   CHECK(inherits() == !is_mountable);
+}
+
+TEST_CASE("in an intersection, all addresses are only the client networks", "[access]") {
+  const bool is_limited = GENERATE(false, true);
+  pb::AccessRules all;
+  all.set_any_client(true);
+  all.set_client_networks_only(is_limited);
+  pb::AccessRules named;
+  named.add_clients("10.0.0.0/8");
+  named.add_clients("203.0.113.0/24");
+  const std::vector<std::string> networks = {"10.0.1.0/24"};
+  for (const pb::AccessRules& both :
+       {IntersectAccessRules(all, named, networks), IntersectAccessRules(named, all, networks)}) {
+    CHECK(absl::StrJoin(both.clients(), " ") ==
+          (is_limited ? "10.0.1.0/24" : "10.0.0.0/8 203.0.113.0/24"));
+  }
+  CHECK(IntersectAccessRules(all, all, networks).any_client());
+}
+
+TEST_CASE("an open file system that becomes a replica is closed like its source", "[access]") {
+  ApiWorld world;
+  pb::EfsFileSystem replica = world.Record(world.MakeFileSystem("replica"));
+  replica.clear_client_networks_only();
+  const auto rules = ReadAccessRules(world.records, world.Record(world.MakeFileSystem("source")));
+  Draft draft(world.records, /*again=*/false);
+  InheritAccessRules(draft, "fs-source", rules.value(), replica);
+  CHECK(replica.client_networks_only());
 }
 
 TEST_CASE("rules that do not fit a record are cut down to closed ones", "[access]") {

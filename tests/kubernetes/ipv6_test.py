@@ -19,6 +19,7 @@ class Ipv6Only(three_nodes_test.ChartCase):
         volume = Volume(self.release, NODES)
         volume.check(*PODS)
         checked("three zones serve a volume")
+        volume.check_closed(NODES)
         NODES.cut_power(PODS[0])
         volume.check(*PODS[1:])
         checked("two go on")

@@ -1,6 +1,7 @@
 """The chart's storage pods on three simulated nodes, under the real controllers. The script `chart` runs it."""
 
 import base64
+import contextlib
 import hashlib
 import itertools
 import json
@@ -63,6 +64,18 @@ class Volume:
         is_durable = self.through(pod, lambda client: client.write(name, self.content(name))) == nfs.OK
         self.written += [name] * is_durable
         return is_durable
+
+    def check_closed(self, nodes):
+        """Without a key, no port of a pod gives a session."""
+        anonymous = ssl.create_default_context(cadata=self.release.record()["ca.pem"])
+        anonymous.check_hostname = False
+        for address in (nodes.pod(pod).address for pod in PODS):
+            for connect in (lambda: nfs.Client(address, 2049), lambda: nfs.Client(address, 2050),
+                            lambda: nfs.TlsClient(address, 2050, anonymous).create_session()):
+                with contextlib.suppress(ConnectionError, ssl.SSLError, AssertionError):
+                    connect()
+                    raise RuntimeError(address + " admits a client without a key")
+        checked("nobody gets in without a key")
 
     def check(self, *pods):
         """Each pod takes a new file, and returns all that were acknowledged."""
@@ -127,6 +140,7 @@ class ThreeZones(ChartCase):
         self.volume = Volume(self.release, NODES)
         self.volume.check(*PODS)
         checked("three zones serve a volume")
+        self.volume.check_closed(NODES)
 
     def test_new_addresses_and_drains(self):
         self.move_all_pods()

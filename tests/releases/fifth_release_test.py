@@ -4,7 +4,9 @@
 usage: fifth_release_test.py OPENEFS
 """
 
+import json
 import os
+import re
 import shutil
 import sys
 import time
@@ -13,8 +15,12 @@ import unittest
 import releases_test
 import settings
 import stored_fields
+from cluster import NFS_PORT
 from cold_bucket import ColdBucket
-from shared import FIFTH, HERE, SOURCE
+from shared import FIFTH, HERE, SOURCE, wait_for
+
+import nfs  # the others have put their folder on the path
+import own_network
 
 
 class FifthRelease(releases_test.FourthRelease):
@@ -44,6 +50,36 @@ class FifthReleaseOnOneHost(releases_test.FourthReleaseOnOneHost):
         manifest = super().unpack()
         self.cold = self.enterContext(ColdBucket(self.cluster))
         return manifest
+
+    def test_its_file_systems_stay_open_until_the_advised_command(self):
+        host, manifest = self.cluster, self.unpack()
+        host.set_clock(manifest["killed_at"] - time.time())
+        host.start(*host.nodes)
+        self.check_files(manifest["mounts"])
+        stranger = "203.0.113.7"
+        own_network.ip(f"route replace local {stranger} dev lo")
+
+        def reaches(client):
+            try:
+                return client().look() == nfs.OK
+            except ConnectionError:
+                return False
+
+        def advice():
+            return next((each for each in host.status()["findings"] if "every network can mount" in each["text"]), None)
+        connected = [self.enterContext(nfs.mount(mount["address"], NFS_PORT, stranger)) for mount in manifest["mounts"]]
+        self.assertEqual(set(re.findall(r"fs-\w+", advice()["text"])),
+                         {each["FileSystemId"] for each in json.loads(host.admin("fs", "list", "--json"))})
+        new = json.loads(host.admin("fs", "create", "new", "--json"))["MountTargets"][0]["IpAddress"]
+        self.enterContext(nfs.mount(new, NFS_PORT))
+        self.assertFalse(reaches(lambda: self.enterContext(nfs.Client(new, NFS_PORT, stranger))))
+        self.assertTrue(all(reaches(lambda: client) for client in connected))
+        for _ in connected:
+            host.admin(*advice()["command"].split()[1:])
+        self.assertIsNone(advice())
+        for client in connected:
+            wait_for(lambda: not reaches(lambda: client), "the stranger is cut off")
+        self.check_files(manifest["mounts"])
 
     def test_its_mirror_replaces_the_metadata_and_its_bucket_is_drained(self):
         host, manifest = self.cluster, self.unpack()

@@ -66,9 +66,6 @@ class FirstDay(AdviceCase):
         self.wrong_range()
         self.used_addresses()
         self.follow("root key has no backup")
-        self.follow("first file system.*is open")
-        with self.advice("open to every network") as finding:
-            self.with_flag(finding, "web --allow " + kit.NETWORK)
         with self.advice("no backup store") as finding:
             self.assertIn("cannot see /root", self.paste(self.host, "openefs backup set-store /root/b --recovery-key key", codes=(1,)))
             self.assertIn("same disk", self.with_flag(finding, "/var/lib/openefs/backups --recovery-key key"))

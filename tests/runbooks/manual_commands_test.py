@@ -83,7 +83,7 @@ class ManualCase(kit.Case):
         self.assertEqual([(each["To"], each["Subject"]) for each in mail.received], [("ops@example.com", "[openefs host1] This is a test.")])
         mount, = blocks(FIRST_SERVER, "On a client", {"10.0.1.140": self.address_of(host, "web")})
         self.assertIn(mount + "\n", said)
-        self.assertEqual(len(commands) + 1, 8)
+        self.assertEqual(len(commands) + 1, 7)
         shown = self.on_client(mount, "cd /mnt/efs/web", FILL, "df -B1 --output=avail .")
         status = self.await_healthy(host)
         self.assertEqual(status["next_command"], "")
@@ -101,7 +101,7 @@ class Coverage(unittest.TestCase):
 
 
 class FirstServer(ManualCase):
-    def test_eight_commands_and_what_they_print(self):
+    def test_seven_commands_and_what_they_print(self):
         host, said = self.first_server()
         self.assertIn("automatic backups of", self.paste(host, "openefs backup policy web | grep 'are on'"))
         self.paste(host, "openefs backup create web")
