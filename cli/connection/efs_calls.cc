@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
@@ -19,6 +20,7 @@
 #include "control/api/auth/permission.h"
 #include "control/api/backup/actions.h"
 #include "control/audit/audit_log.h"
+#include "control/records/typed_records.h"
 #include "control/resources/network.h"
 #include "control/resources/security_groups.h"
 #include "proto/efs_keys.h"
@@ -57,18 +59,29 @@ const control::ApiAction& FindAction(const std::string& name) {
   return *absl::c_find_if(control::OpenefsActions(), has_name);
 }
 
-control::ApiResult RunAudited(const control::ApiAction& action,
-                              const control::ApiRequest& request) {
-  if (control::IsReadOnlyAction(action.name)) return action.run(request);
+control::AuditRecord AuditRecordOf(const control::ApiAction& action,
+                                   const control::ApiRequest& request) {
   control::AuditRecord record = NewHostAuditRecord(request.caller.account);
   record.region = request.services.network.region;
   control::AuditRestCall(request, action, record);
   const auto checks = control::AccessChecksOfRestCall(request, action);
   if (checks.ok()) control::AuditResources(*checks, record);
-  control::WriteAuditRecord(request.services.metadata, record).IgnoreError();
+  return record;
+}
+
+// The events of a step go to `events`, because its outcome is that of the whole procedure.
+control::ApiResult RunAudited(const control::ApiAction& action, const control::ApiRequest& request,
+                              std::vector<control::AuditRecord>* events) {
+  if (control::IsReadOnlyAction(action.name)) return action.run(request);
+  control::AuditRecord record = AuditRecordOf(action, request);
+  if (events == nullptr) control::WriteAuditRecord(request.services.metadata, record).IgnoreError();
   control::ApiResult result = action.run(request);
   control::AuditResult(result, record);
-  control::WriteAuditRecord(request.services.metadata, record).IgnoreError();
+  if (events == nullptr) {
+    control::WriteAuditRecord(request.services.metadata, record).IgnoreError();
+  } else {
+    events->push_back(std::move(record));
+  }
   return result;
 }
 
@@ -77,6 +90,11 @@ control::ApiResult RunAudited(const control::ApiAction& action,
 std::string ToText(const json::value& value) {
   return value.is_string() ? std::string(value.get_string()) : json::serialize(value);
 }
+
+struct EfsCalls::Procedure {
+  control::Draft& draft;
+  std::vector<control::AuditRecord> events = {};
+};
 
 EfsCalls::EfsCalls(ClusterConnection cluster, control::Network network, std::string account)
     : cluster_(std::move(cluster)),
@@ -115,12 +133,46 @@ absl::StatusOr<json::object> EfsCalls::Call(const std::string& name, const json:
   control::ApiRequest request{services, {account_, "admin", ""}, {}, {}, {}};
   const control::ApiAction& action = FindAction(name);
   Place(action, members, &request);
-  control::ApiResult result = RunAudited(action, request);
+  if (procedure_ != nullptr) request.procedure = &procedure_->draft;
+  control::ApiResult result =
+      RunAudited(action, request, procedure_ != nullptr ? &procedure_->events : nullptr);
   if (const auto* error = std::get_if<control::ApiError>(&result)) {
     return absl::FailedPreconditionError(absl::StrCat(error->code, ": ", error->message));
   }
   auto& reply = std::get<control::ApiReply>(result);
   return reply.body.has_value() ? std::move(reply.body->as_object()) : json::object();
+}
+
+absl::Status EfsCalls::Atomically(absl::FunctionRef<absl::Status(control::Draft&)> steps) {
+  std::vector<control::AuditRecord> events;  // of the last attempt
+  std::vector<std::string> announced;        // ids of the events that were written ahead
+  absl::Status refusal;
+  absl::Status outcome = control::DecideOrFail(records_, [&](control::Draft& draft) {
+    Procedure procedure{draft};
+    procedure_ = &procedure;
+    refusal = steps(draft);
+    procedure_ = nullptr;
+    events = std::move(procedure.events);
+    for (size_t i = 0; i < events.size(); ++i) {
+      if (i < announced.size()) {
+        events[i].id = announced[i];
+      } else if (refusal.ok()) {
+        control::AuditRecord ahead = events[i];
+        ahead.stage = pb::AuditEvent::STARTED;
+        control::WriteAuditRecord(metadata(), ahead).IgnoreError();
+        announced.push_back(ahead.id);
+      }
+    }
+    return refusal;
+  });
+  if (refusal.ok() && !outcome.ok()) return outcome;  // the commit may have taken effect
+  for (size_t i = 0; i < events.size(); ++i) {
+    const bool is_dropped = !refusal.ok() && events[i].error_code.empty();
+    if (is_dropped && i >= announced.size()) continue;
+    if (is_dropped) events[i].stage = pb::AuditEvent::REFUSED;
+    control::WriteAuditRecord(metadata(), events[i]).IgnoreError();
+  }
+  return outcome;
 }
 
 absl::StatusOr<json::array> EfsCalls::List(const std::string& action, const std::string& list,
@@ -160,10 +212,11 @@ absl::StatusOr<std::string> EfsCalls::FindFileSystem(const std::string& id_or_na
 }
 
 absl::StatusOr<pb::EfsFileSystem> EfsCalls::ReadFileSystem(const std::string& id) {
-  const auto record = records_.Read(efs_keys::FileSystem(account_, id));
-  if (!record.ok()) return record.status();
-  pb::EfsFileSystem file_system;
-  if (record->revision != 0 && file_system.ParseFromString(record->value)) return file_system;
+  control::Draft stored(records_, /*again=*/false);
+  control::Draft& draft = procedure_ != nullptr ? procedure_->draft : stored;
+  auto file_system = draft.Find<pb::EfsFileSystem>(efs_keys::FileSystem(account_, id));
+  if (!draft.status().ok()) return draft.status();
+  if (file_system) return *std::move(file_system);
   return absl::NotFoundError("there is no file system " + id);
 }
 

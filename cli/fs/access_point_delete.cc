@@ -10,6 +10,7 @@ namespace {
 
 struct DeleteAccessPointOptions : EfsOptions {
   std::string id;
+  bool with_mount_targets = false;
 };
 
 }  // namespace
@@ -19,10 +20,15 @@ void AddAccessPointDeleteCommand(CLI::App& access_point, int* exit_code) {
   CLI::App* remove =
       access_point.add_subcommand("delete", "Delete an access point; existing mounts keep working");
   remove->add_option("id", options->id, "fsap-...")->required();
+  remove->add_flag("--with-mount-targets", options->with_mount_targets,
+                   "Also delete the mount targets that lead to it");
   AddEfsOptions(*remove, options.get());
   remove->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) {
-      return calls.Call("DeleteAccessPoint", {{"AccessPointId", options->id}}).status();
+      return calls
+          .Call("DeleteAccessPoint",
+                {{"AccessPointId", options->id}, {"WithMountTargets", options->with_mount_targets}})
+          .status();
     });
   });
 }

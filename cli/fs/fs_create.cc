@@ -86,22 +86,15 @@ json::object Request(const NewFsOptions& options, bool can_encrypt) {
   return request;
 }
 
-// CreateFileSystem does not take these settings. If one is refused, an empty file system is
-// deleted, but a copy stays.
-absl::Status Configure(EfsCalls& calls, const std::string& id, const NewFsOptions& options) {
+// CreateFileSystem does not take these settings.
+absl::Status Configure(EfsCalls& calls, control::Draft& draft, const std::string& id,
+                       const NewFsOptions& options) {
   const FsSettings& settings = options.settings;
-  absl::Status status = ApplyLifecycle(calls, id, settings);
-  if (status.ok()) status = ApplyLimits(calls, id, settings, efs_keys::kUsualAccount);
-  if (status.ok() && !options.restrictions.empty())
-    status =
-        control::RestrictFileSystem(calls.records(), calls.account(), id, options.restrictions);
-  if (status.ok()) status = ApplyDeletionProtection(calls, id, settings);
-  if (status.ok()) status = ApplyUserGroups(calls, id, settings);
-  if (status.ok()) return status;
-  if (options.source.empty() && calls.Call("DeleteFileSystem", {{"FileSystemId", id}}).ok())
-    return status;
-  return {status.code(),
-          absl::StrCat(id, " was created, but its settings were not applied: ", status.message())};
+  OPENEFS_RETURN_IF_ERROR(ApplyLifecycle(calls, id, settings));
+  OPENEFS_RETURN_IF_ERROR(ApplyLimits(calls, id, settings, efs_keys::kUsualAccount));
+  OPENEFS_RETURN_IF_ERROR(ApplyDeletionProtection(calls, id, settings));
+  OPENEFS_RETURN_IF_ERROR(ApplyUserGroups(calls, id, settings));
+  return control::RestrictFileSystem(draft, calls.account(), id, options.restrictions);
 }
 
 void WarnOfOneZone(const std::string& zone) {
@@ -128,13 +121,26 @@ void WarnOfDuplicateName(EfsCalls& calls, const std::string& id, const std::stri
                other->id().c_str(), EscapeUnprintable(name).c_str());
 }
 
+// Stores the file system with its settings, restrictions and mount targets in one commit. The
+// cluster does the rest, also if this process ends.
 absl::StatusOr<json::object> BeginCreation(EfsCalls& calls, const NewFsOptions& options) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto groups, FindSecurityGroups(calls, options.security_groups));
   json::object request = Request(options, calls.can_encrypt());
-  if (options.source.empty()) return calls.Call("CreateFileSystem", request);
-  OPENEFS_ASSIGN_OR_RETURN(const std::string source, calls.FindFileSystem(options.source));
-  request["FileSystemId"] = source;
-  NoteDownload(calls, source, "The copy");
-  return calls.Call("CopyFileSystem", request);
+  if (!options.source.empty()) {
+    OPENEFS_ASSIGN_OR_RETURN(const std::string source, calls.FindFileSystem(options.source));
+    request["FileSystemId"] = source;
+    NoteDownload(calls, source, "The copy");
+  }
+  const char* const action = options.source.empty() ? "CreateFileSystem" : "CopyFileSystem";
+  json::object created;
+  OPENEFS_RETURN_IF_ERROR(calls.Atomically([&](control::Draft& draft) -> absl::Status {
+    OPENEFS_ASSIGN_OR_RETURN(created, calls.Call(action, request));
+    const std::string id = TextOf(created, "FileSystemId");
+    OPENEFS_RETURN_IF_ERROR(Configure(calls, draft, id, options));
+    if (options.no_mount_targets) return absl::OkStatus();
+    return AddMountTargets(calls, id, "", groups, options.address_type);
+  }));
+  return created;
 }
 
 absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
@@ -147,7 +153,6 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
   if (!options.no_encryption) {
     if (absl::Status found = calls.FindKeys(options.location); !found.ok()) return found;
   }
-  OPENEFS_ASSIGN_OR_RETURN(const auto groups, FindSecurityGroups(calls, options.security_groups));
   const auto created = BeginCreation(calls, options);
   if (!created.ok()) return created.status();
   const std::string id = TextOf(*created, "FileSystemId");
@@ -158,15 +163,11 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
   }
   auto available = options.source.empty() ? calls.AwaitFileSystem(id) : AwaitCopy(calls, id);
   if (!available.ok()) return available.status();
-  if (absl::Status set = Configure(calls, id, options); !set.ok()) return set;
-  if (options.settings.deletion_protection == "on") (*available)["DeletionProtection"] = true;
-  if (options.settings.user_groups == "on") (*available)["UserGroups"] = true;
-  if (options.settings.user_groups == "off") available->erase("UserGroups");
   if (!options.name.empty()) WarnOfDuplicateName(calls, id, options.name);
   if (!options.zone.empty()) WarnOfOneZone(options.zone);
   json::array targets;
   if (!options.no_mount_targets) {
-    auto made = MakeMountTargets(calls, id, "", groups, options.address_type);
+    auto made = AwaitMountTargets(calls, id);
     if (!made.ok()) return made.status();
     targets = *std::move(made);
   }
@@ -208,15 +209,7 @@ void AddCopyOptions(CLI::App& create, NewFsOptions* options) {
                   "Copy this snapshot of it (id or name) instead of its present state")
       ->check(NotEmpty)
       ->needs(from);
-  // What these options set needs an available file system.
-  create
-      .add_flag("--no-wait", options->no_wait,
-                "Return once the copy has begun, without mount targets")
-      ->needs(from)
-      ->excludes("--security-group", "--ia-after", "--archive-after", "--back-after-access",
-                 "--guaranteed-mibps", "--highest-mibps", "--limits", "--deletion-protection",
-                 "--user-groups", "--allow", "--read-only", "--read-write", "--root-squash",
-                 "--no-root-squash");
+  create.add_flag("--no-wait", options->no_wait, "Return once the copy has begun")->needs(from);
 }
 
 }  // namespace

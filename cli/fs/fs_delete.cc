@@ -24,18 +24,6 @@ struct DeleteFsOptions : EfsOptions {
   bool yes = false;
 };
 
-absl::Status DeleteMountTargets(EfsCalls& calls, const std::string& id) {
-  const auto targets = calls.List("DescribeMountTargets", "MountTargets",
-                                  {{"FileSystemId", id}, {"WithAccessPoints", true}});
-  if (!targets.ok()) return targets.status();
-  for (const boost::json::value& target : *targets) {
-    const auto deleted =
-        calls.Call("DeleteMountTarget", {{"MountTargetId", target.at("MountTargetId")}});
-    if (!deleted.ok()) return deleted.status();
-  }
-  return absl::OkStatus();
-}
-
 absl::Status ConfirmFsDeletion(EfsCalls& calls, const std::string& id) {
   const boost::json::object which = {{"FileSystemId", id}};
   OPENEFS_ASSIGN_OR_RETURN(const auto found,
@@ -58,7 +46,7 @@ absl::Status Delete(EfsCalls& calls, const DeleteFsOptions& options) {
   if (!id.ok()) return id.status();
   const auto record = calls.ReadFileSystem(*id);
   if (!record.ok() && !absl::IsNotFound(record.status())) return record.status();
-  // Otherwise DeleteFileSystem gives the error, and the mount targets stay.
+  // Nobody is asked to confirm what DeleteFileSystem will refuse.
   OPENEFS_ASSIGN_OR_RETURN(
       const auto copies,
       calls.records().List(control::RunningCopiesOf(calls.account(), *id), "", 1));
@@ -68,15 +56,8 @@ absl::Status Delete(EfsCalls& calls, const DeleteFsOptions& options) {
   const bool interactive = ::isatty(STDIN_FILENO) && ::isatty(STDOUT_FILENO) && !options.json;
   if (deletable && interactive && !options.yes)
     OPENEFS_RETURN_IF_ERROR(ConfirmFsDeletion(calls, *id));
-  if (deletable && options.mounted) {
-    if (record->replication_source() || record->replication_destination()) {
-      return absl::FailedPreconditionError(*id +
-                                           " replicates: run `openefs replication delete` first");
-    }
-    if (absl::Status deleted = DeleteMountTargets(calls, *id); !deleted.ok()) return deleted;
-  }
   boost::json::object request = {{"FileSystemId", *id}};
-  if (options.mounted) request["EvenIfMounted"] = true;
+  if (options.mounted) request.insert({{"EvenIfMounted", true}, {"WithMountTargets", true}});
   const auto deleted = calls.Call("DeleteFileSystem", request);
   if (!deleted.ok()) return deleted.status();
   if (!options.json) std::printf("%s is being deleted\n", id->c_str());

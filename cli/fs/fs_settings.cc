@@ -104,7 +104,10 @@ bool HasLifecycle(const FsSettings& settings) {
 
 absl::Status ApplyLifecycle(EfsCalls& calls, const std::string& id, const FsSettings& settings) {
   if (!HasLifecycle(settings)) return absl::OkStatus();
-  const auto file_system = calls.ReadFileSystem(id);
+  auto file_system = calls.ReadFileSystem(id);
+  // A new copy starts from the life cycle of its source.
+  if (file_system.ok() && file_system->restoring() && file_system->has_origin())
+    file_system = calls.ReadFileSystem(file_system->origin().source());
   if (!file_system.ok()) return file_system.status();
   const json::object members = {
       {"FileSystemId", id}, {"LifecyclePolicies", PoliciesOf(settings, file_system->lifecycle())}};

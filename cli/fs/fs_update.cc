@@ -1,14 +1,9 @@
 // `openefs fs update`: changes a file system's name, access, throughput, life cycle or data key.
 #include <CLI/CLI.hpp>
 #include <cstdio>
-#include <functional>
 #include <memory>
 #include <optional>
-#include <utility>
-#include <vector>
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "cli/connection/download_notice.h"
 #include "cli/connection/efs_command.h"
 #include "cli/connection/find_kms.h"
@@ -39,18 +34,16 @@ struct UpdateFsOptions : EfsOptions {
   bool yes = false;
 };
 
-absl::Status ChangeKey(EfsCalls& calls, const UpdateFsOptions& options, const std::string& id) {
+absl::Status ChangeKey(EfsCalls& calls, control::Draft& draft, const UpdateFsOptions& options,
+                       const std::string& id) {
   const auto root_key = FindRootKey(options.location, calls.records());
   if (!root_key.ok()) return root_key.status();
   if (*root_key == nullptr)
     return absl::FailedPreconditionError("encryption is not enabled on this cluster");
   const auto kms = FindKms(options.location);
   if (!kms.ok()) return kms.status();
-  const absl::Status changed = control::ChangeDataKey(calls.records(), calls.metadata(), **root_key,
-                                                      kms->get(), efs_keys::kUsualAccount, id);
-  if (!changed.ok()) return changed;
-  SafePrintf("re-encrypting %s; for progress run: openefs fs describe %s\n", id, id);
-  return absl::OkStatus();
+  return control::ChangeDataKey(draft, calls.metadata(), **root_key, kms->get(),
+                                efs_keys::kUsualAccount, id);
 }
 
 absl::Status Rename(EfsCalls& calls, const std::string& id, const std::string& name) {
@@ -67,9 +60,7 @@ absl::Status UndeleteVolume(EfsCalls& calls, const std::string& id) {
   return absl::FailedPreconditionError("the files of " + id + " are already being deleted");
 }
 
-absl::Status Restrict(EfsCalls& calls, const UpdateFsOptions& options, const std::string& id) {
-  OPENEFS_RETURN_IF_ERROR(
-      control::RestrictFileSystem(calls.records(), calls.account(), id, options.restrictions));
+absl::Status ReportAccess(EfsCalls& calls, const UpdateFsOptions& options, const std::string& id) {
   OPENEFS_ASSIGN_OR_RETURN(const std::string summary, AccessSummaryOf(calls, id));
   if (options.json) {
     PrintJson({{"Access", summary}});
@@ -81,40 +72,25 @@ absl::Status Restrict(EfsCalls& calls, const UpdateFsOptions& options, const std
   return absl::OkStatus();
 }
 
-// The API has a call for each, so one may fail after others have taken effect.
-struct Step {
-  const char* what = nullptr;
-  bool is_asked = false;
-  std::function<absl::Status()> run;
-};
-
-// The rates come first, because a mode may bind for 24 hours and must not stay behind when they are
-// refused. The life cycle follows the mode, because no later change brings back the files that it
-// moves. Only an end of Archive comes before, as Archive needs the mode elastic. The limits come
-// last, because a mode turns them on.
-std::vector<Step> StepsOf(EfsCalls& calls, const UpdateFsOptions& options, const std::string& id) {
+// Archive needs the mode elastic, so it ends before the mode changes and begins after that. The
+// limits follow the mode, because a mode turns them on.
+absl::Status Change(EfsCalls& calls, control::Draft& draft, const UpdateFsOptions& options,
+                    const std::string& id) {
   const FsSettings& settings = options.settings;
-  FsSettings rates;
-  rates.rates = settings.rates;
-  Step mode = {"mode", !ModeMembers(settings).empty(),
-               [&] { return ApplyMode(calls, id, settings); }};
-  Step lifecycle = {"lifecycle", HasLifecycle(settings),
-                    [&] { return ApplyLifecycle(calls, id, settings); }};
-  if (settings.archive_after_days == 0) std::swap(mode, lifecycle);
-  return {{"rates", !RateMembers(settings.rates).empty(),
-           [&, rates] { return ApplyLimits(calls, id, rates, options.owner); }},
-          mode,
-          lifecycle,
-          {"limits", !settings.limits.empty(),
-           [&] { return ApplyLimits(calls, id, settings, options.owner); }},
-          {"deletion protection", !settings.deletion_protection.empty(),
-           [&] { return ApplyDeletionProtection(calls, id, settings); }},
-          {"user groups", !settings.user_groups.empty(),
-           [&] { return ApplyUserGroups(calls, id, settings); }},
-          {"undeletion", options.undelete, [&] { return UndeleteVolume(calls, id); }},
-          {"access", !options.restrictions.empty(), [&] { return Restrict(calls, options, id); }},
-          {"data key", options.new_data_key, [&] { return ChangeKey(calls, options, id); }},
-          {"name", options.name.has_value(), [&] { return Rename(calls, id, *options.name); }}};
+  const bool ends_archive = settings.archive_after_days == 0;
+  if (ends_archive) OPENEFS_RETURN_IF_ERROR(ApplyLifecycle(calls, id, settings));
+  OPENEFS_RETURN_IF_ERROR(ApplyMode(calls, id, settings));
+  if (!ends_archive) OPENEFS_RETURN_IF_ERROR(ApplyLifecycle(calls, id, settings));
+  OPENEFS_RETURN_IF_ERROR(ApplyLimits(calls, id, settings, options.owner));
+  OPENEFS_RETURN_IF_ERROR(ApplyDeletionProtection(calls, id, settings));
+  OPENEFS_RETURN_IF_ERROR(ApplyUserGroups(calls, id, settings));
+  if (options.undelete) OPENEFS_RETURN_IF_ERROR(UndeleteVolume(calls, id));
+  if (options.name.has_value()) OPENEFS_RETURN_IF_ERROR(Rename(calls, id, *options.name));
+  if (!options.restrictions.empty()) {
+    OPENEFS_RETURN_IF_ERROR(
+        control::RestrictFileSystem(draft, calls.account(), id, options.restrictions));
+  }
+  return options.new_data_key ? ChangeKey(calls, draft, options, id) : absl::OkStatus();
 }
 
 absl::Status Update(EfsCalls& calls, const UpdateFsOptions& options) {
@@ -124,17 +100,12 @@ absl::Status Update(EfsCalls& calls, const UpdateFsOptions& options) {
     NoteDownload(calls, *id, "Moving files from IA to Archive");
   if (options.new_data_key && NoteDownload(calls, *id, "A new data key") && !options.yes)
     OPENEFS_RETURN_IF_ERROR(ConfirmByTyping("download"));
-  std::vector<const char*> changed;
-  for (const Step& step : StepsOf(calls, options, *id)) {
-    if (!step.is_asked) continue;
-    const absl::Status done = step.run();
-    if (!done.ok() && changed.empty()) return done;
-    if (!done.ok()) {
-      return {done.code(), absl::StrCat(done.message(), " (changed before that: ",
-                                        absl::StrJoin(changed, ", "), ")")};
-    }
-    changed.push_back(step.what);
-  }
+  OPENEFS_RETURN_IF_ERROR(
+      calls.Atomically([&](control::Draft& draft) { return Change(calls, draft, options, *id); }));
+  OPENEFS_RETURN_IF_ERROR(control::FinishRestricting(calls.records(), *id, options.restrictions));
+  if (!options.restrictions.empty()) OPENEFS_RETURN_IF_ERROR(ReportAccess(calls, options, *id));
+  if (options.new_data_key)
+    SafePrintf("re-encrypting %s; for progress run: openefs fs describe %s\n", *id, *id);
   return absl::OkStatus();
 }
 

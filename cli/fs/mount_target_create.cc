@@ -14,6 +14,7 @@
 #include "cli/input/not_empty.h"
 #include "cli/output/notice.h"
 #include "common/assign_or_return.h"
+#include "common/return_if_error.h"
 #include "control/resources/network.h"
 
 namespace openefs::cli {
@@ -42,7 +43,7 @@ absl::Status MakeOne(EfsCalls& calls, const NewMountTargetOptions& options, cons
                      const boost::json::array& groups) {
   const auto subnet = SubnetOf(calls.network(), options.zone);
   if (!subnet.ok()) return subnet.status();
-  boost::json::object request = {{"FileSystemId", id}, {"SubnetId", *subnet}};
+  boost::json::object request = {{"FileSystemId", id}, {"SubnetId", *subnet}, {"KeepAccess", true}};
   for (const std::string& address : options.addresses) {
     if (address.empty()) continue;
     const char* const field = absl::StrContains(address, ':') ? "Ipv6Address" : "IpAddress";
@@ -62,8 +63,11 @@ absl::Status Create(EfsCalls& calls, const NewMountTargetOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(const auto groups, FindSecurityGroups(calls, options.security_groups));
   absl::StatusOr<boost::json::array> targets;
   if (options.zone.empty()) {
-    targets =
-        MakeMountTargets(calls, *id, IdOf(options.access_point), groups, options.address_type);
+    const std::string access_point = IdOf(options.access_point);
+    OPENEFS_RETURN_IF_ERROR(calls.Atomically([&](control::Draft&) {
+      return AddMountTargets(calls, *id, access_point, groups, options.address_type);
+    }));
+    targets = AwaitMountTargets(calls, *id, access_point);
   } else {
     if (absl::Status made = MakeOne(calls, options, *id, groups); !made.ok()) return made;
     WarnIfZoneIsUnserved(calls, options.zone);

@@ -93,6 +93,8 @@ void WarnOfUnservedTargets(const json::array& targets, const char* why) {
   }
 }
 
+}  // namespace
+
 absl::StatusOr<json::array> AwaitMountTargets(EfsCalls& calls, const std::string& id,
                                               const std::string& access_point) {
   const int64_t began_ms = SystemClock::Get()->MonotonicMs();
@@ -133,8 +135,6 @@ absl::StatusOr<json::array> AwaitMountTargets(EfsCalls& calls, const std::string
   }
 }
 
-}  // namespace
-
 CLI::Option* AddSecurityGroupOption(CLI::App& command, std::vector<std::string>* groups) {
   return command
       .add_option("--security-group,--security-groups", *groups,
@@ -156,10 +156,9 @@ absl::StatusOr<json::array> FindSecurityGroups(EfsCalls& calls,
   return ids;
 }
 
-absl::StatusOr<json::array> MakeMountTargets(EfsCalls& calls, const std::string& id,
-                                             const std::string& access_point,
-                                             const json::array& security_groups,
-                                             const std::string& address_type) {
+absl::Status AddMountTargets(EfsCalls& calls, const std::string& id,
+                             const std::string& access_point, const json::array& security_groups,
+                             const std::string& address_type) {
   const auto existing = ListMountTargets(calls, id, access_point);
   if (!existing.ok()) return existing.status();
   const auto file_system = calls.ReadFileSystem(id);
@@ -184,14 +183,14 @@ absl::StatusOr<json::array> MakeMountTargets(EfsCalls& calls, const std::string&
   for (const control::Subnet& subnet : calls.network().subnets) {
     const bool is_elsewhere = !file_system->zone().empty() && file_system->zone() != subnet.zone;
     if (is_elsewhere || served.contains(subnet.id)) continue;
-    json::object request = {{"FileSystemId", id}, {"SubnetId", subnet.id}};
+    json::object request = {{"FileSystemId", id}, {"SubnetId", subnet.id}, {"KeepAccess", true}};
     if (!access_point.empty()) request["AccessPointId"] = access_point;
     if (!security_groups.empty()) request["SecurityGroups"] = security_groups;
     if (!address_type.empty()) request["IpAddressType"] = address_type;
     const auto made = calls.Call("CreateMountTarget", request);
     if (!made.ok()) return made.status();
   }
-  return AwaitMountTargets(calls, id, access_point);
+  return absl::OkStatus();
 }
 
 json::array OnlyAvailable(const json::array& mount_targets) {

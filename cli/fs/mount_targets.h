@@ -15,15 +15,20 @@ CLI::Option* AddSecurityGroupOption(CLI::App& command, std::vector<std::string>*
 absl::StatusOr<boost::json::array> FindSecurityGroups(EfsCalls& calls,
                                                       const std::vector<std::string>& groups);
 
-// One in each zone, and waits until front-ends serve them. Those that are there stay, unless
-// another machine has their address. `access_point`: the one that they lead to; empty: the whole
-// file system. Returns them as the API describes them. If only some are served, it warns of the
-// others on standard error. All of them get `security_groups`, unless that is empty.
-// `address_type` is the API's IpAddressType; empty: the default.
-absl::StatusOr<boost::json::array> MakeMountTargets(EfsCalls& calls, const std::string& id,
-                                                    const std::string& access_point = "",
-                                                    const boost::json::array& security_groups = {},
-                                                    const std::string& address_type = "");
+// Steps of EfsCalls::Atomically: one in each zone that has none. `access_point`: the one that they
+// lead to; empty: the whole file system. All of them get `security_groups`; if that is empty, new
+// ones admit no more than the others. `address_type` is the API's IpAddressType; empty: the
+// default.
+absl::Status AddMountTargets(EfsCalls& calls, const std::string& id,
+                             const std::string& access_point,
+                             const boost::json::array& security_groups,
+                             const std::string& address_type);
+
+// Waits until front-ends serve them, and moves those whose address another machine has. Returns
+// them as the API describes them. If only some are served, it warns of the others on standard
+// error.
+absl::StatusOr<boost::json::array> AwaitMountTargets(EfsCalls& calls, const std::string& id,
+                                                     const std::string& access_point = "");
 
 boost::json::array OnlyAvailable(const boost::json::array& mount_targets);
 

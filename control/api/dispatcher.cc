@@ -107,15 +107,6 @@ ApiError NeedsTls(const std::string& action) {
           {}};
 }
 
-// In the words of AWS, and which statement has decided.
-ApiError Denied(Protocol protocol, const Permission& permission) {
-  const policy::Request& asked = permission.asked;
-  return AccessDenied(
-      protocol,
-      absl::StrCat("User: ", asked.principal, " is not authorized to perform: ", asked.action,
-                   " on resource: ", asked.resource, " (", permission.decision.reason, ")"));
-}
-
 std::optional<ApiError> CheckAccess(Protocol protocol, const Caller& caller,
                                     const std::string& key_policy,
                                     const absl::StatusOr<AccessChecks>& checks) {
@@ -125,7 +116,7 @@ std::optional<ApiError> CheckAccess(Protocol protocol, const Caller& caller,
       std::count(std::begin(kAlwaysAllowed), std::end(kAlwaysAllowed), denied->asked.action) > 0) {
     return std::nullopt;
   }
-  return Denied(protocol, *denied);
+  return AccessDenied(protocol, DenialText(*denied));
 }
 
 // The name of an action comes from a table of ours, or has proved that it is one by succeeding:

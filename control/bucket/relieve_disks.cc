@@ -184,7 +184,8 @@ absl::Status RelieveDisksJob::RefreshPolicies(JobContext& context) {
   std::multimap<std::string, FileSystemId> shards;
   OPENEFS_RETURN_IF_ERROR(ForEachParsedRecord<pb::EfsFileSystem>(
       records, efs_keys::AllFileSystems(), [&](const pb::EfsFileSystem& fs) {
-        if (!NamesColdClass(fs.lifecycle()) || fs.fs_id() == 0 || fs.state() == pb::EFS_DELETING)
+        if (!NamesColdClass(fs.lifecycle()) || fs.fs_id() == 0 || fs.restoring() ||
+            fs.state() == pb::EFS_DELETING)
           return absl::OkStatus();
         for (uint32_t shard = 0; shard < ShardCount(fs.fs_id()); ++shard)
           shards.emplace(fs.zone(), ShardId(fs.fs_id(), shard));

@@ -54,32 +54,25 @@ absl::Status NoteNewestVersion(metadata::MetadataClient& metadata,
 
 }  // namespace
 
-absl::Status ChangeDataKey(metadata::RecordStore& records, metadata::MetadataClient& metadata,
+absl::Status ChangeDataKey(Draft& draft, metadata::MetadataClient& metadata,
                            const SealingKey& root_key, metadata::KeyService* outside_kms,
                            const std::string& account, const std::string& file_system) {
   const auto now_ms =
       metadata::ReadClusterTime(std::make_shared<StopSignal>(), metadata, kPatienceMs);
   if (!now_ms.ok()) return now_ms.status();
-  absl::Status refused;
-  pb::EfsFileSystem changed;
   const std::string key = efs_keys::FileSystem(account, file_system);
-  const absl::Status decided = Decide(records, [&](Draft& draft) {
-    auto found = draft.Find<pb::EfsFileSystem>(key);
-    refused = found ? NoteNewestVersion(metadata, *found)
-                    : absl::NotFoundError(absl::StrCat("there is no file system ", file_system));
-    if (refused.ok()) refused = AddVersion(draft, root_key, outside_kms, &*found);
-    if (!refused.ok()) return false;
-    changed = *found;
-    pb::EfsKeyChange change;
-    change.set_data_key(static_cast<uint32_t>(found->data_keys_size() - 1));
-    change.set_begun_ms(static_cast<uint64_t>(*now_ms));
-    draft.Put(key, *found);
-    draft.Put(efs_keys::KeyChange(file_system), change);
-    return true;
+  auto found = draft.Find<pb::EfsFileSystem>(key);
+  if (!found) return absl::NotFoundError(absl::StrCat("there is no file system ", file_system));
+  OPENEFS_RETURN_IF_ERROR(NoteNewestVersion(metadata, *found));
+  OPENEFS_RETURN_IF_ERROR(AddVersion(draft, root_key, outside_kms, &*found));
+  pb::EfsKeyChange change;
+  change.set_data_key(static_cast<uint32_t>(found->data_keys_size() - 1));
+  change.set_begun_ms(static_cast<uint64_t>(*now_ms));
+  draft.Put(key, *found);
+  draft.Put(efs_keys::KeyChange(file_system), change);
+  draft.AfterCommit([&metadata, changed = *found] {
+    NoteNewestVersion(metadata, changed).IgnoreError();  // the rotation has begun in any case
   });
-  OPENEFS_RETURN_IF_ERROR(decided);
-  OPENEFS_RETURN_IF_ERROR(refused);
-  NoteNewestVersion(metadata, changed).IgnoreError();  // the rotation has begun in any case
   return absl::OkStatus();
 }
 

@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "common/crypto/sealing_key.h"
-#include "metadata/client/record_store.h"
+#include "control/records/draft.h"
 #include "metadata/secrets/key_service.h"
 
 namespace openefs::control {
@@ -14,7 +14,7 @@ namespace openefs::control {
 // One line says why not. NOT_FOUND: the account has no such file system. FAILED_PRECONDITION: it is
 // not encrypted, its master key cannot be used, or it has had 256 keys. Otherwise as the record
 // store. `outside_kms` may be null. Blocks.
-absl::Status ChangeDataKey(metadata::RecordStore& records, metadata::MetadataClient& metadata,
+absl::Status ChangeDataKey(Draft& draft, metadata::MetadataClient& metadata,
                            const SealingKey& root_key, metadata::KeyService* outside_kms,
                            const std::string& account, const std::string& file_system);
 

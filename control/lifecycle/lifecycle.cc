@@ -86,7 +86,8 @@ void LifecycleJob::Note(JobContext& context, const metadata::Record& record) {
   if (!fs.ParseFromString(record.value)) {
     return Log(LogLevel::kError, "control.lifecycle.damaged_record", {{"key", record.key}});
   }
-  const uint64_t version = fs.state() == pb::EFS_DELETING ? 0 : fs.lifecycle().version();
+  const bool is_idle = fs.state() == pb::EFS_DELETING || fs.fs_id() == 0 || fs.restoring();
+  const uint64_t version = is_idle ? 0 : fs.lifecycle().version();
   if (const auto known = policies_.find(record.key); known != policies_.end()) {
     if (known->second.version == version && known->second.fs == fs.fs_id()) return;
     for (uint32_t shard = 0; shard < ShardCount(known->second.fs); ++shard)

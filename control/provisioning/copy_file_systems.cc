@@ -208,9 +208,11 @@ absl::Status MakeCopyAvailable(metadata::RecordStore& records, Draft& draft,
   pb::AccessRules rules;  // admit nobody
   if (source.has_value()) {
     OPENEFS_ASSIGN_OR_RETURN(rules, ReadAccessRules(records, *source));
-    if (source->has_lifecycle()) *target.mutable_lifecycle() = source->lifecycle();
-    *target.mutable_lifecycle_order() = source->lifecycle_order();
-    target.set_user_groups(source->user_groups());
+    if (source->has_lifecycle() && !target.origin().own_lifecycle()) {
+      *target.mutable_lifecycle() = source->lifecycle();
+      *target.mutable_lifecycle_order() = source->lifecycle_order();
+    }
+    if (!target.origin().own_user_groups()) target.set_user_groups(source->user_groups());
     if (source->has_default_quotas()) *target.mutable_default_quotas() = source->default_quotas();
   }
   InheritAccessRules(draft, source_id, std::move(rules), target);

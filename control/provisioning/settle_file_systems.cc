@@ -19,6 +19,7 @@
 #include "control/records/system_client.h"
 #include "control/records/typed_records.h"
 #include "control/resources/file_system_count.h"
+#include "control/resources/mount_target_removal.h"
 #include "control/resources/security_groups.h"
 #include "control/scheduler/job.h"
 #include "control/scheduler/stopped_jobs.h"
@@ -109,6 +110,9 @@ absl::Status RemoveAccessPoints(metadata::RecordStore& records, const std::strin
 
 absl::StatusOr<bool> Delete(JobContext& context, metadata::RecordStore& records,
                             const std::string& key, const pb::EfsFileSystem& file_system) {
+  const auto is_unreachable = RemoveSomeMountTargets(records, file_system.id(),
+                                                     static_cast<uint64_t>(context.clock.WallMs()));
+  if (!is_unreachable.ok() || !*is_unreachable) return is_unreachable;
   const auto gone =
       Namespaces(&context.metadata, context.signal, context.cluster).Remove(file_system.id());
   if (!gone.ok() || !*gone) return gone;

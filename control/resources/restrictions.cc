@@ -25,34 +25,17 @@ ExportOptions CombinedExportOptions(const pb::AccessRules& rules) {
   ExportOptions all;
   for (const pb::AccessRules::Policy& each : rules.policies()) {
     const ExportOptions options = ExportOptionsOf(each.text());
-    all.read_only |= options.read_only;
-    all.root_squash |= options.root_squash;
+    for (const Preset& preset : kExportPresets) all.*preset.in_force |= options.*preset.in_force;
     all.has_other_statements |= options.has_other_statements;
   }
   return all;
 }
 
-absl::Status PutExportOptions(Draft& draft, pb::EfsFileSystem file_system, Restrictions wanted) {
-  // A copy stays under its source's policy, unless it is to allow more than that.
-  const ExportOptions inherited = CombinedExportOptions(file_system.inherited_access().rules());
-  const bool lifts = (inherited.read_only && wanted.read_only == false) ||
-                     (inherited.root_squash && wanted.root_squash == false);
-  if (lifts && inherited.has_other_statements) {
-    return absl::FailedPreconditionError(
-        file_system.id() +
-        " inherits this from a policy with other statements: put a policy of "
-        "its own, in the console or with `aws efs put-file-system-policy`");
-  }
-  if (lifts) {
-    if (inherited.read_only && !wanted.read_only) wanted.read_only = true;
-    if (inherited.root_squash && !wanted.root_squash) wanted.root_squash = true;
-    OverrideInheritedPolicies(file_system);
-  }
-  OPENEFS_ASSIGN_OR_RETURN(
-      *file_system.mutable_policy(),
-      WithExportOptions(file_system.policy(), wanted.read_only, wanted.root_squash));
-  draft.Put(efs_keys::FileSystem(file_system.account(), file_system.id()), file_system);
-  return absl::OkStatus();
+// A copy inherits when it is complete. Its own options must be judged against that before.
+void InheritPoliciesEarly(Draft& draft, pb::EfsFileSystem& copy) {
+  const auto source =
+      draft.Find<pb::EfsFileSystem>(efs_keys::FileSystem(copy.account(), copy.origin().source()));
+  if (source) InheritAccessRules(draft, source->id(), PolicyRulesOf(*source, ""), copy);
 }
 
 absl::Status PutOwnSecurityGroup(Draft& draft, const pb::EfsFileSystem& file_system,
@@ -92,23 +75,27 @@ absl::Status PutOwnSecurityGroup(Draft& draft, const pb::EfsFileSystem& file_sys
 }
 
 // `place` is a key below efs_keys::MountTargetsOf.
-absl::Status AttachOwnSecurityGroup(metadata::RecordStore& records, const std::string& place) {
-  return Decide(records, [&](Draft& draft) {
-    const std::string key = draft.FindText(place);
-    auto target = key.empty() ? std::nullopt : draft.Find<pb::EfsMountTarget>(key);
-    if (!target) return false;
-    const bool has_default = target->security_groups().empty() ||
-                             std::ranges::count(target->security_groups(),
-                                                DefaultSecurityGroupId(target->account())) > 0;
-    if (!target->access_point().empty() && !has_default) return false;
-    target->clear_security_groups();
-    target->clear_default_group_named();
-    target->add_security_groups(OwnSecurityGroupId(target->file_system()));
-    draft.Put(key, *target);
-    draft.PutText(efs_keys::SecurityGroupUse(target->account()),
-                  absl::BytesToHexString(SystemRandom::Get()->Bytes(8)));
-    return true;
-  });
+void AttachOwnSecurityGroup(Draft& draft, const std::string& place) {
+  const std::string key = draft.FindText(place);
+  auto target = key.empty() ? std::nullopt : draft.Find<pb::EfsMountTarget>(key);
+  if (!target) return;
+  const auto& groups = target->security_groups();
+  const std::string own = OwnSecurityGroupId(target->file_system());
+  const bool has_default =
+      groups.empty() || std::ranges::count(groups, DefaultSecurityGroupId(target->account())) > 0;
+  if (!target->access_point().empty() && !has_default) return;
+  if (groups.size() == 1 && groups[0] == own) return;
+  target->clear_security_groups();
+  target->clear_default_group_named();
+  target->add_security_groups(own);
+  draft.Put(key, *target);
+  draft.PutText(efs_keys::SecurityGroupUse(target->account()),
+                absl::BytesToHexString(SystemRandom::Get()->Bytes(8)));
+}
+
+const char* MountConditionsText(const ExportOptions& options) {
+  if (options.no_anonymous) return " with an access key";  // which needs TLS too
+  return options.tls_only ? " over TLS" : "";
 }
 
 bool AdmitsNobody(const pb::AccessRules& rules) {
@@ -131,8 +118,8 @@ std::string WhoCanMountText(const pb::AccessRules& rules, bool is_replica) {
     if (named < clients.size()) absl::StrAppend(&text, " and ", clients.size() - named, " more");
   }
   const ExportOptions options = CombinedExportOptions(rules);
-  const bool is_exact = !options.has_other_statements;
-  absl::StrAppend(&text, " can mount it",
+  const bool is_exact = !options.has_other_statements && !options.no_anonymous;
+  absl::StrAppend(&text, " can mount it", MountConditionsText(options),
                   options.read_only || is_replica ? " read-only"
                   : is_exact                      ? " and write"
                                                   : "",
@@ -161,26 +148,67 @@ absl::StatusOr<std::string> ClosedFamiliesText(metadata::RecordStore& records,
 
 }  // namespace
 
-absl::Status RestrictFileSystem(metadata::RecordStore& records, const std::string& account,
-                                const std::string& id, const Restrictions& restrictions) {
-  OPENEFS_RETURN_IF_ERROR(DecideOrFail(records, [&](Draft& draft) {
-    auto file_system = draft.Find<pb::EfsFileSystem>(efs_keys::FileSystem(account, id));
-    if (!file_system) return absl::NotFoundError("there is no file system " + id);
-    if (file_system->state() != pb::EFS_AVAILABLE)
-      return absl::FailedPreconditionError(id + " is not available");
-    if (restrictions.client_networks_only) {
-      file_system->set_client_networks_only(true);
-      draft.Put(efs_keys::FileSystem(account, id), *file_system);
+ExportOptions ExportOptionsInForce(const pb::EfsFileSystem& file_system) {
+  return CombinedExportOptions(PolicyRulesOf(file_system, ""));
+}
+
+absl::Status ChangeExportOptions(pb::EfsFileSystem& file_system, ExportChanges wanted) {
+  // A copy stays under its source's policy, unless it is to allow more than that.
+  const ExportOptions inherited = CombinedExportOptions(file_system.inherited_access().rules());
+  const bool lifts = std::ranges::any_of(kExportPresets, [&](const Preset& preset) {
+    return inherited.*preset.in_force && wanted.*preset.wanted == false;
+  });
+  if (lifts && inherited.has_other_statements) {
+    return absl::FailedPreconditionError(
+        file_system.id() +
+        " inherits this from a policy with other statements: put a policy of "
+        "its own, in the console or with `aws efs put-file-system-policy`");
+  }
+  if (lifts) {
+    for (const Preset& preset : kExportPresets) {
+      if (inherited.*preset.in_force && !(wanted.*preset.wanted)) wanted.*preset.wanted = true;
     }
-    if (!restrictions.networks.empty())
-      OPENEFS_RETURN_IF_ERROR(PutOwnSecurityGroup(draft, *file_system, restrictions.networks));
-    if (!restrictions.read_only && !restrictions.root_squash) return absl::OkStatus();
-    return PutExportOptions(draft, *file_system, restrictions);
-  }));
+    OverrideInheritedPolicies(file_system);
+  }
+  OPENEFS_ASSIGN_OR_RETURN(*file_system.mutable_policy(),
+                           WithExportOptions(file_system.policy(), wanted));
+  return absl::OkStatus();
+}
+
+absl::Status RestrictFileSystem(Draft& draft, const std::string& account, const std::string& id,
+                                const Restrictions& restrictions) {
+  constexpr uint32_t kAttachedAtOnce = 12;
+  const std::string key = efs_keys::FileSystem(account, id);
+  auto file_system = draft.Find<pb::EfsFileSystem>(key);
+  if (!file_system) return absl::NotFoundError("there is no file system " + id);
+  if (file_system->state() != pb::EFS_AVAILABLE && !draft.Creates(key))
+    return absl::FailedPreconditionError(id + " is not available");
+  if (restrictions.client_networks_only) file_system->set_client_networks_only(true);
+  if (!restrictions.networks.empty()) {
+    OPENEFS_RETURN_IF_ERROR(PutOwnSecurityGroup(draft, *file_system, restrictions.networks));
+    file_system->clear_former_groups();
+    for (const auto& place : draft.List(efs_keys::MountTargetsOf(id), "", kAttachedAtOnce).records)
+      AttachOwnSecurityGroup(draft, place.key);
+  }
+  if (restrictions.read_only || restrictions.root_squash) {
+    if (file_system->restoring()) InheritPoliciesEarly(draft, *file_system);
+    OPENEFS_RETURN_IF_ERROR(
+        ChangeExportOptions(*file_system, {restrictions.read_only, restrictions.root_squash}));
+  }
+  draft.Put(key, *file_system);
+  return absl::OkStatus();
+}
+
+absl::Status FinishRestricting(metadata::RecordStore& records, const std::string& id,
+                               const Restrictions& restrictions) {
   if (restrictions.networks.empty()) return absl::OkStatus();
-  return metadata::ForEachRecord(
-      records, efs_keys::MountTargetsOf(id),
-      [&](const metadata::Record& place) { return AttachOwnSecurityGroup(records, place.key); });
+  return metadata::ForEachRecord(records, efs_keys::MountTargetsOf(id),
+                                 [&](const metadata::Record& place) {
+                                   return Decide(records, [&](Draft& draft) {
+                                     AttachOwnSecurityGroup(draft, place.key);
+                                     return true;
+                                   });
+                                 });
 }
 
 absl::StatusOr<std::string> SummarizeAccess(metadata::RecordStore& records,

@@ -3,6 +3,7 @@
 #include "common/policy/arn.h"
 #include "common/shards.h"
 #include "control/keys/change_data_key.h"
+#include "control/records/typed_records.h"
 #include "control/resources/network.h"
 #include "tests/common/temp_dir.h"
 #include "tests/control/backup_engine/test_store.h"
@@ -117,8 +118,9 @@ TEST_CASE("a backup lists the files of a lost data key, and waits for any other"
   know({"first"});
   site.Put("d/old", Large("old"));
   const Image image = site.TakeImage();
-  REQUIRE(
-      ChangeDataKey(site.records, site.client, root, nullptr, site.caller.account, site.fs).ok());
+  REQUIRE(DecideOrFail(site.records, [&](Draft& draft) {
+            return ChangeDataKey(draft, site.client, root, nullptr, site.caller.account, site.fs);
+          }).ok());
   know({"first", "second"});
   site.Put("d/new", Large("new"));
   SECTION("lost") {

@@ -1,4 +1,5 @@
 #include "control/keys/change_data_key.h"
+#include "control/records/typed_records.h"
 #include "control/transfer/jobs.h"
 #include "control/transfer/read_changes.h"
 #include "tests/rollback/site.h"
@@ -123,7 +124,9 @@ TEST_CASE("the version of a lost data key is not issued again") {
            "FileSystemId");
   site.Settle();
   const auto rotate = [&] {
-    return ChangeDataKey(site.records, site.client, root, nullptr, site.caller.account, id);
+    return DecideOrFail(site.records, [&](Draft& draft) {
+      return ChangeDataKey(draft, site.client, root, nullptr, site.caller.account, id);
+    });
   };
   REQUIRE(rotate() == absl::OkStatus());
   const Image image = site.TakeImage();

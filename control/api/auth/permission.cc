@@ -5,6 +5,7 @@
 #include "common/policy/arn.h"
 #include "control/http/json_text.h"
 #include "control/http/text.h"
+#include "absl/strings/str_cat.h"
 
 namespace openefs::control {
 namespace {
@@ -53,6 +54,12 @@ std::optional<Permission> FindDenied(const Caller& caller, const std::string& ke
     }
   }
   return std::nullopt;
+}
+
+std::string DenialText(const Permission& permission) {
+  const policy::Request& asked = permission.asked;
+  return absl::StrCat("User: ", asked.principal, " is not authorized to perform: ", asked.action,
+                      " on resource: ", asked.resource, " (", permission.decision.reason, ")");
 }
 
 std::optional<ApiResult> AnswerForMissing(const Caller& caller, const std::string& key_policy,

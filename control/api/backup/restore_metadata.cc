@@ -12,6 +12,7 @@
 #include "common/shards.h"
 #include "control/api/auth/permission.h"
 #include "control/api/backup/errors.h"
+#include "control/api/efs/names.h"
 #include "control/api/efs/resources.h"
 #include "control/groups/group_choice.h"
 #include "control/resources/master_keys.h"
@@ -22,7 +23,8 @@ namespace {
 
 constexpr const char* kMetadataKeys[] = {
     "file-system-id", "newFileSystem",   "ItemsToRestore",     "CreationToken",        "Encrypted",
-    "KmsKeyId",       "PerformanceMode", "singleAzFilesystem", "availabilityZoneName", "Name"};
+    "KmsKeyId",       "PerformanceMode", "singleAzFilesystem", "availabilityZoneName", "Name",
+    "MountTargets"};
 
 // Empty: this cluster does not have it, so the account's default key takes its place.
 std::string UsableKeyOf(const Call& call, const pb::EfsFileSystem& source) {
@@ -37,10 +39,14 @@ std::string UsableKeyOf(const Call& call, const pb::EfsFileSystem& source) {
 std::string NameOfCopy(const Call& call, const pb::RecoveryPoint& point) {
   constexpr size_t kMaxStemBytes = 240;
   const std::string& name = point.source_name();
-  if (name.empty() || name.size() > kMaxStemBytes ||
-      !efs::FindFileSystem(call, point.source().id()))
-    return name;
-  return name + "-restored";
+  if (name.empty()) return name;
+  const auto used = efs::FileSystemNames(call);
+  if (!used.contains(name) && !efs::FindFileSystem(call, point.source().id())) return name;
+  const std::string stem = (name.size() > kMaxStemBytes ? point.source().id() : name) + "-restored";
+  std::string candidate = stem;
+  for (int number = 2; used.contains(candidate); ++number)
+    candidate = absl::StrCat(stem, "-", number);
+  return candidate;
 }
 
 }  // namespace
@@ -68,7 +74,7 @@ std::optional<ApiError> RestoreMetadata::Check() const {
       return InvalidParameter("Metadata has the unknown key '" + entry.first + "'.");
     }
   }
-  for (const char* flag : {"newFileSystem", "Encrypted", "singleAzFilesystem"}) {
+  for (const char* flag : {"newFileSystem", "MountTargets", "Encrypted", "singleAzFilesystem"}) {
     if (!IsTrue(flag) && !absl::EqualsIgnoreCase(Get(flag, "false"), "false")) {
       return InvalidParameter(absl::StrCat("Metadata.", flag, " must be true or false."));
     }
@@ -102,6 +108,7 @@ boost::json::object RestoreMetadata::CreationRequestFor(const Call& call,
       {"PerformanceMode", mode},
       {"Backup", false}};
   AddEncryption(call, source, request);
+  if (IsTrue("MountTargets")) request["MountTargets"].emplace_object();
   const bool keeps_zone = (Get("singleAzFilesystem").empty() || IsTrue("singleAzFilesystem")) &&
                           SubnetIn(call.services.network, source.zone()) != nullptr;
   const std::string zone = Get("availabilityZoneName", keeps_zone ? source.zone() : "");

@@ -34,6 +34,7 @@ std::optional<ApiError> CreateDestination(const Call& call, boost::json::object 
                                           pb::EfsFileSystem& file_system) {
   const auto members = efs::ReadMembers(
       {call.services, call.caller, {}, {}, std::move(request)},
+      "MountTargets "
       "CreationToken PerformanceMode Encrypted KmsKeyId AvailabilityZoneName Backup Tags");
   if (const auto* error = std::get_if<ApiError>(&members))
     return InvalidParameter("Metadata: " + error->message);
@@ -42,7 +43,8 @@ std::optional<ApiError> CreateDestination(const Call& call, boost::json::object 
   file_system.set_restoring(true);
   auto error =
       efs::AddFileSystem({call.services, call.caller, input, call.records, id}, &file_system);
-  if (error && error->status < 500) return InvalidParameter(error->message);
+  if (error && error->status < 500 && error->code != "AccessDeniedException")
+    return InvalidParameter(error->message);
   return error;
 }
 

@@ -49,7 +49,8 @@ class CheckFinder {
         name_(action.name),
         action_(absl::StrCat(action.service, ":", action.name)),
         members_(FindMembers(request, action.members)),
-        records_(request.services.records, /*again=*/false) {}
+        own_records_(request.services.records, /*again=*/false),
+        records_(request.procedure != nullptr ? *request.procedure : own_records_) {}
 
   absl::StatusOr<AccessChecks> Find() {
     checks_.push_back(OnMainResource());
@@ -102,7 +103,8 @@ class CheckFinder {
   const std::string name_;
   const std::string action_;
   boost::json::object members_;  // all that the action has; null where they were omitted
-  Draft records_;
+  Draft own_records_;
+  Draft& records_;  // a step is judged by what earlier steps have written down
   AccessChecks checks_;
 };
 
@@ -160,8 +162,9 @@ AccessCheck CheckFinder::OnMainResource() {
   return members_.contains("FileSystemId") ? OnFileSystem("") : AccessCheck{action_};
 }
 
-// Two actions of our own also do what an action of EFS does.
+// Some actions of our own also do what an action of EFS does.
 void CheckFinder::AddEfsEquivalent() {
+  if (name_ == "PutAccess") checks_.front().action = "elasticfilesystem:PutFileSystemPolicy";
   if (name_ == "DeleteUnusedFileSystem") {
     AccessCheck deletion = checks_.front();
     deletion.action = "elasticfilesystem:DeleteFileSystem";
@@ -219,7 +222,9 @@ void CheckFinder::AddSecurityGroups() {
   std::vector<std::string> ids = TextsIn(members_, "SecurityGroups");
   if (ids.size() > kMaxNamedGroups) ids.resize(kMaxNamedGroups);
   // No group means the default one. The groups that a mount target leaves change too.
-  if (ids.empty() && members_.contains("SecurityGroups"))
+  // With KeepAccess, the action chooses the groups and has them checked.
+  const bool keeps_access = members_.contains("KeepAccess") && members_.at("KeepAccess") == true;
+  if (ids.empty() && members_.contains("SecurityGroups") && !keeps_access)
     ids.push_back(DefaultSecurityGroupId(account_));
   if (name_ == "ModifyMountTargetSecurityGroups") {
     const auto target =

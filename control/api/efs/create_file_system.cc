@@ -13,6 +13,8 @@
 #include "control/api/efs/encryption.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/feature_version.h"
+#include "control/api/efs/names.h"
+#include "control/api/efs/procedure.h"
 #include "control/api/efs/resources.h"
 #include "control/api/efs/tags.h"
 #include "control/api/efs/throughput.h"
@@ -175,6 +177,7 @@ std::optional<ApiError> AddFileSystem(const Call& call, pb::EfsFileSystem* file_
   if (auto error = CheckNew(call)) return error;
 
   file_system->set_id("fs-" + call.fresh_id);
+  if (auto error = RefuseUsedName(call, file_system->id())) return error;
   file_system->set_account(account);
   file_system->set_creation_token(token);
   file_system->set_client_networks_only(true);
@@ -191,6 +194,11 @@ std::optional<ApiError> AddFileSystem(const Call& call, pb::EfsFileSystem* file_
   call.records.Create(efs_keys::FileSystem(account, file_system->id()), *file_system);
   call.records.PutText(token_key, file_system->id());
   ChangeFileSystemCount(call.records, account, 1, file_system->shards());
+  if (!call.input.Has("MountTargets")) return std::nullopt;
+  // Front-ends refuse their clients until the file system is available.
+  if (auto error = AddMountTargets(call, file_system->id(), call.input.Part("MountTargets")))
+    return error;
+  if (const auto counted = FindFileSystem(call, file_system->id())) *file_system = *counted;
   return std::nullopt;
 }
 

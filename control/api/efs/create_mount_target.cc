@@ -6,6 +6,7 @@
 #include "control/api/efs/actions.h"
 #include "control/api/efs/describe.h"
 #include "control/api/efs/errors.h"
+#include "control/api/efs/keep_access.h"
 #include "control/api/efs/mount_target_addresses.h"
 #include "control/api/efs/resources.h"
 #include "control/api/efs/security_groups.h"
@@ -35,7 +36,7 @@ std::optional<ApiError> CheckZone(const pb::EfsFileSystem& file_system, const Su
 
 std::optional<ApiError> CheckPlace(const Call& call, const pb::EfsFileSystem& file_system,
                                    const std::string& access_point, const Subnet& subnet) {
-  if (file_system.state() != pb::EFS_AVAILABLE) return NotAvailable(file_system);
+  if (!IsAvailable(call, file_system)) return NotAvailable(file_system);
   if (auto error = CheckZone(file_system, subnet)) return error;
   const std::string place = efs_keys::MountTargetIn(file_system.id(), access_point, subnet.zone);
   if (call.records.FindText(place).empty()) return std::nullopt;
@@ -91,7 +92,11 @@ ApiResult CreateMountTarget(const Call& call) {
   pb::EfsMountTarget mount_target = NewMountTarget(call, file_system->id(), *subnet);
   if (auto error = AssignAddresses(call, *subnet, &mount_target)) return *error;
   mount_target.set_access_point(point);
-  if (auto error = SetSecurityGroups(call, &mount_target)) return *error;
+  const bool keeps_access =
+      call.input.Flag("KeepAccess") && call.input.Texts("SecurityGroups").empty();
+  if (auto error =
+          keeps_access ? KeepAccess(call, &mount_target) : SetSecurityGroups(call, &mount_target))
+    return *error;
 
   const std::string key = efs_keys::MountTarget(call.caller.account, mount_target.id());
   call.records.Create(key, mount_target);

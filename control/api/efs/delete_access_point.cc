@@ -1,6 +1,8 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/actions.h"
 #include "control/api/efs/errors.h"
+#include "control/api/efs/mount_target_places.h"
+#include "control/api/efs/procedure.h"
 #include "control/api/efs/resources.h"
 #include "proto/efs_keys.h"
 
@@ -12,7 +14,13 @@ ApiResult DeleteAccessPoint(const Call& call) {
   const auto access_point = FindAccessPoint(call, id);
   if (!access_point && call.records.again()) return Reply(204);
   if (!access_point) return AccessPointNotFound(id);
-  if (access_point->mount_targets() > 0) {
+  if (call.input.Flag("WithMountTargets")) {
+    for (const pb::EfsMountTarget& target :
+         MountTargetsLeadingTo(call, access_point->file_system(), access_point->id())) {
+      if (auto error = RunStep(call, "DeleteMountTarget", {{"MountTargetId", target.id()}}))
+        return *error;
+    }
+  } else if (access_point->mount_targets() > 0) {
     return BadRequest(absl::StrCat("Access point '", access_point->id(),
                                    "' has mount targets of its own (",
                                    access_point->mount_targets(), "); delete them first."));

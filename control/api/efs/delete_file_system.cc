@@ -5,9 +5,12 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/actions.h"
 #include "control/api/efs/errors.h"
+#include "control/api/efs/mount_target_places.h"
+#include "control/api/efs/procedure.h"
 #include "control/api/efs/resources.h"
 #include "control/holders/mounts.h"
 #include "control/resources/metadata_error.h"
+#include "control/resources/mount_target_removal.h"
 #include "control/transfer/copy.h"
 #include "proto/efs_keys.h"
 
@@ -37,6 +40,22 @@ std::optional<ApiError> RefuseIfMounted(const Call& call, const pb::EfsFileSyste
                                "lease has expired. Or disconnect its clients: `openefs fs delete ",
                                file_system.id(), " --mounted`."),
                   {}};
+}
+
+// A file system that has never been available has only those that were created with it.
+std::optional<ApiError> CheckMountTargets(const Call& call, const pb::EfsFileSystem& file_system) {
+  if (file_system.mount_targets() == 0) return std::nullopt;
+  if (file_system.state() == pb::EFS_AVAILABLE && !call.input.Flag("WithMountTargets")) {
+    return ApiError{409,
+                    "FileSystemInUse",
+                    absl::StrCat("File system '", file_system.id(), "' has mount targets (",
+                                 file_system.mount_targets(), "); delete them first."),
+                    {}};
+  }
+  // Policies name a mount target by its file system, so one stands for all.
+  const auto ids = MountTargetIdsAt(call, efs_keys::MountTargetsOf(file_system.id()), 1);
+  if (ids.empty()) return std::nullopt;
+  return AuthorizeStep(call, "DeleteMountTarget", {{"MountTargetId", ids.front()}});
 }
 
 }  // namespace
@@ -69,13 +88,7 @@ ApiResult DeleteOrRefuse(const Call& call, const char* code_if_mounted) {
                                  "'; wait for that, or delete the copy."),
                     {}};
   }
-  if (file_system->mount_targets() > 0) {
-    return ApiError{409,
-                    "FileSystemInUse",
-                    absl::StrCat("File system '", file_system->id(), "' has mount targets (",
-                                 file_system->mount_targets(), "); delete them first."),
-                    {}};
-  }
+  if (auto error = CheckMountTargets(call, *file_system)) return *error;
   if (call.records.FindText(efs_keys::FirstFileSystem()) == file_system->id()) {
     return ApiError{409,
                     "FileSystemInUse",
@@ -87,6 +100,11 @@ ApiResult DeleteOrRefuse(const Call& call, const char* code_if_mounted) {
   if (auto error = RefuseIfMounted(call, *file_system, code_if_mounted)) return *error;
   file_system->set_state(pb::EFS_DELETING);
   Store(call, *file_system);
+  // They may be too many for this commit. The job removes those that are left.
+  call.records.AfterCommit([records = &call.services.records, id = file_system->id(),
+                            now_ms = static_cast<uint64_t>(call.services.clock.WallMs())] {
+    RemoveSomeMountTargets(*records, id, now_ms).IgnoreError();
+  });
   return Reply(204);
 }
 

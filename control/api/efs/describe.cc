@@ -8,6 +8,7 @@
 #include "common/metering/storage.h"
 #include "common/policy/arn.h"
 #include "control/api/efs/key_problem.h"
+#include "control/api/efs/mount_target_places.h"
 #include "control/api/efs/permissions.h"
 #include "control/api/efs/throughput.h"
 #include "control/http/json_text.h"
@@ -147,6 +148,11 @@ json::object DescribeFileSystem(const Call& call, const pb::EfsFileSystem& file_
     // DefaultKmsKeyId is beyond EFS, so only our own clients see it.
     description[file_system.encrypted_by_default() ? "DefaultKmsKeyId" : "KmsKeyId"] =
         file_system.kms().empty() ? KeyArn(call.services.network, file_system.account(), key) : key;
+  }
+  if (call.input.Flag("WithZones")) {
+    description["NumberOfZones"] = file_system.access_points() == 0
+                                       ? file_system.mount_targets()
+                                       : MountTargetsLeadingTo(call, file_system.id(), "").size();
   }
   AddInheritedAccess(file_system, &description);
   if (file_system.has_origin()) description["Copy"] = DescribeCopy(call, file_system);

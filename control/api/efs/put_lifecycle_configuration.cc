@@ -47,7 +47,7 @@ ApiResult PutLifecycleConfiguration(const Call& call) {
   const std::string id = call.input.Text("FileSystemId");
   auto file_system = FindFileSystem(call, id);
   if (!file_system) return FileSystemNotFound(id);
-  if (file_system->state() != pb::EFS_AVAILABLE) return NotAvailable(*file_system);
+  if (!IsAvailable(call, *file_system)) return NotAvailable(*file_system);
   const pb::LifecyclePolicy before = file_system->lifecycle();
   file_system->clear_lifecycle();
   file_system->clear_lifecycle_order();
@@ -56,6 +56,7 @@ ApiResult PutLifecycleConfiguration(const Call& call) {
   }
   if (auto error = CheckLifecycle(*file_system)) return *error;
   file_system->mutable_lifecycle()->set_version(VersionAfter(before, file_system->lifecycle()));
+  if (file_system->restoring()) file_system->mutable_origin()->set_own_lifecycle(true);
   Store(call, *file_system);
   return Reply(200, {{"LifecyclePolicies", DescribeLifecycle(*file_system)}});
 }

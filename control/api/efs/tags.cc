@@ -11,6 +11,7 @@
 #include "control/api/efs/describe.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/listing.h"
+#include "control/api/efs/names.h"
 #include "control/api/efs/quota_tags.h"
 #include "control/api/efs/resources.h"
 #include "control/api/protocol/page_marker.h"
@@ -27,6 +28,19 @@ std::optional<ApiError> ChangeTagsOf(const Call& call, Resource resource, TagCha
   if constexpr (std::is_same_v<Resource, pb::EfsAccessPoint>)
     ApplyQuotaTagsAfterCommit(call, resource);
   return std::nullopt;
+}
+
+std::optional<ApiError> RefuseOverwriting(const Call& call, const Tags& tags, const Input& added) {
+  const auto found = std::ranges::find(tags, added.Text("Key"), &pb::EfsTag::key);
+  if (!call.input.Flag("KeepExisting") || found == tags.end() ||
+      found->value() == added.Text("Value")) {
+    return std::nullopt;
+  }
+  return ApiError{
+      409,
+      "TagExists",
+      absl::StrCat("The tag '", found->key(), "' exists, with the value '", found->value(), "'."),
+      {}};
 }
 
 std::variant<Tags, ApiError> FindTags(const Call& call, const std::string& id) {
@@ -61,6 +75,7 @@ std::optional<ApiError> AddTags(const Call& call, Tags* tags) {
     const std::string key = input.Text("Key");
     if (!keys.insert(key).second) return BadRequest("Tags has the key '" + key + "' twice.");
     if (auto error = CheckQuotaTag(call, key, input.Text("Value"))) return error;
+    if (auto error = RefuseOverwriting(call, *tags, input)) return error;
     PutTag(tags, key, input.Text("Value"));
   }
   if (static_cast<uint32_t>(tags->size()) > most) return too_many;
@@ -84,6 +99,7 @@ std::optional<ApiError> ChangeTags(const Call& call, const std::string& id, TagC
   }
   auto file_system = FindFileSystem(call, id);
   if (!file_system) return FileSystemNotFound(id);
+  if (auto error = RefuseUsedName(call, file_system->id())) return error;
   return ChangeTagsOf(call, *std::move(file_system), change);
 }
 

@@ -13,6 +13,7 @@ constexpr char kAnyFileSystem[] = "FileSystemId";
 constexpr char kOneFileSystem[] = "FileSystemId!";
 constexpr char kAccessPointLimits[] = "AccessPointId! GuaranteedMibps HighestMibps";
 constexpr char kFileSystemLimits[] = "FileSystemId! OwnerId Limits GuaranteedMibps HighestMibps";
+constexpr char kPresets[] = "FileSystemId! ReadOnly RootSquash NoAnonymous TlsOnly";
 constexpr char kDeletionProtection[] = "FileSystemId! DeletionProtection!";
 constexpr char kFileAuditSettings[] = "FileSystemId! Enabled SizeMib";
 constexpr char kFileEventPage[] =
@@ -24,7 +25,8 @@ constexpr char kQuotaLimits[] =
 constexpr char kQuotaPage[] =
     "FileSystemId! Directory AccessPointId Uid Gid QuotaId MaxResults NextToken Fullest";
 constexpr char kOneDefaultQuota[] = "FileSystemId! Directory!";
-constexpr char kDefaultQuotaLimits[] = "FileSystemId! Directory! MaxBytes MaxFiles ByOwner";
+constexpr char kDefaultQuotaLimits[] =
+    "FileSystemId! Directory! MaxBytes MaxFiles ByOwner KeepKind";
 constexpr char kUserGroupsSwitch[] = "FileSystemId! Enabled!";
 constexpr char kUserGroupsPage[] = "Uid MaxResults NextToken";
 constexpr char kUserGroupsUpdate[] = "Users! EndsUpload";
@@ -34,6 +36,7 @@ constexpr char kOneNfsClient[] = "FileSystemId! ClientId!";
 constexpr char kOneSecurityGroup[] = "SecurityGroup!";
 constexpr char kGroupMembers[] = "SecurityGroup! Members!";
 
+constexpr char kAccessUri[] = "/openefs/2026-12-01/file-systems/{FileSystemId}/access";
 constexpr char kQuotasUri[] = "/openefs/2026-12-01/file-systems/{FileSystemId}/quotas";
 constexpr char kDefaultQuotasUri[] =
     "/openefs/2026-12-01/file-systems/{FileSystemId}/default-quotas";
@@ -57,6 +60,7 @@ constexpr char kSnapshotChanges[] = "FileSystemId! SnapshotId! ToSnapshotId MaxR
 constexpr char kSnapshotPolicy[] = "FileSystemId! Schedules SnapshotDirectory";
 constexpr char kSnapshotHold[] = "FileSystemId! SnapshotId! Holder!";
 constexpr char kNewCopy[] =
+    "MountTargets UniqueName "
     "FileSystemId! CreationToken! SnapshotId Encrypted KmsKeyId ThroughputMode "
     "ProvisionedThroughputInMibps AvailabilityZoneName Backup BackupByDefault Tags";
 constexpr char kToSource[] = "PeerRequest! FileSystemId!";
@@ -117,8 +121,8 @@ std::optional<ApiError> RefuseOthers(const Caller& caller, const char* privilege
 
 const std::vector<ApiAction>& OpenefsActions() {
   static const auto* actions = new std::vector<ApiAction>(WithSnapshotActions({
-      Action<api::DescribeAccess, kOneFileSystem>(
-          "DescribeAccess", "GET", "/openefs/2026-12-01/file-systems/{FileSystemId}/access"),
+      Action<api::DescribeAccess, kOneFileSystem>("DescribeAccess", "GET", kAccessUri),
+      Action<api::PutAccess, kPresets>("PutAccess", "PUT", kAccessUri),
       Action<api::DescribeActivity, kAnyFileSystem>("DescribeActivity", "GET",
                                                     "/openefs/2026-12-01/activity"),
       Action<api::DescribeClients, kAnyFileSystem>("DescribeClients", "GET",

@@ -1,8 +1,11 @@
 #include "control/api/efs/errors.h"
+#include "control/api/efs/procedure.h"
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
+#include "control/api/openefs/presets.h"
 #include "control/resources/metadata_error.h"
 #include "control/resources/restrictions.h"
+#include "metadata/client/admission.h"
 
 namespace openefs::control::api {
 
@@ -12,7 +15,16 @@ ApiResult DescribeAccess(const efs::Call& call) {
   if (!file_system) return efs::FileSystemNotFound(id);
   const auto summary = SummarizeAccess(call.services.records, *file_system);
   if (!summary.ok()) return ErrorOf(summary.status());
-  return efs::Reply(200, {{"Summary", *summary}});
+  boost::json::object body = DescribePresets(*file_system);
+  body["Summary"] = *summary;
+  const bool may_read_policy =
+      !efs::AuthorizeStep(call, "DescribeFileSystemPolicy", {{"FileSystemId", id}});
+  if (metadata::InheritsPolicies(*file_system) && may_read_policy) {
+    boost::json::array& texts = body["InheritedPolicies"].emplace_array();
+    for (const auto& policy : file_system->inherited_access().rules().policies())
+      texts.emplace_back(policy.text());
+  }
+  return efs::Reply(200, std::move(body));
 }
 
 }  // namespace openefs::control::api

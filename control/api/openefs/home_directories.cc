@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
-#include "control/api/openefs/quotas.h"
+#include "control/api/efs/resources.h"
 #include "control/records/system_client.h"
 #include "control/resources/metadata_error.h"
 #include "metadata/contract/features.h"
@@ -19,15 +19,15 @@ std::optional<ApiError> RefuseHomesBeforeUpgrade(const efs::Call& call, const ch
 
 std::variant<pb::EfsFileSystem, ApiError> FindFileSystemForHomes(const efs::Call& call,
                                                                  const char* subject) {
-  auto found = FindQuotaFileSystem(call);
-  const auto* file_system = std::get_if<pb::EfsFileSystem>(&found);
-  if (file_system == nullptr) return found;
-  if (auto error = RefuseHomesBeforeUpgrade(call, subject)) return *error;
+  const std::string id = call.input.Text("FileSystemId");
+  const auto file_system = efs::FindFileSystem(call, id);
+  if (!file_system) return efs::FileSystemNotFound(id);
   // The end of a restore or a copy brings the settings of its source.
-  if (file_system->restoring()) return efs::NotAvailable(*file_system);
+  if (!efs::IsAvailable(call, *file_system)) return efs::NotAvailable(*file_system);
+  if (auto error = RefuseHomesBeforeUpgrade(call, subject)) return *error;
   if (file_system->replication_destination())
     return efs::BadRequest(absl::StrCat("A replica follows its source in ", subject, "."));
-  return found;
+  return *file_system;
 }
 
 boost::json::object DescribeDefaultQuota(const pb::DefaultQuotas::Rule& rule) {

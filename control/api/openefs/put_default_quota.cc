@@ -40,6 +40,14 @@ ApiResult PutDefaultQuota(const efs::Call& call) {
   const auto known = std::ranges::find(rules, path, &DefaultQuotaRule::path);
   if (known == rules.end()) {
     if (auto error = RefuseNewDefaultQuota(call, file_system, path)) return *error;
+  } else if (call.input.Flag("KeepKind") && known->by_owner() != call.input.Flag("ByOwner")) {
+    return ApiError{
+        409,
+        "DefaultQuotaConflict",
+        absl::StrCat(path, " has a default quota for ",
+                     known->by_owner() ? "the owner of each directory" : "each directory",
+                     ", and can have only one; delete that first."),
+        {}};
   }
   DefaultQuotaRule& rule = known == rules.end() ? *rules.Add() : *known;
   rule.set_path(path);

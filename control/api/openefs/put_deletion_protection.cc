@@ -1,8 +1,7 @@
 #include "control/api/efs/errors.h"
+#include "control/api/efs/feature_version.h"
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
-#include "control/groups/snapshot_coordinator.h"
-#include "control/resources/metadata_error.h"
 #include "metadata/contract/features.h"
 
 namespace openefs::control::api {
@@ -14,13 +13,10 @@ ApiResult PutDeletionProtection(const efs::Call& call) {
   const bool enabled = call.input.Flag("DeletionProtection");
   if (enabled) {
     // A failed restore deletes the file system that it was still creating.
-    if (file_system->state() != pb::EFS_AVAILABLE) return efs::NotAvailable(*file_system);
-    const auto version = SnapshotCoordinator(&call.services.metadata,
-                                             std::make_shared<StopSignal>(), file_system->fs_id())
-                             .FeatureVersion();
-    if (!version.ok()) return ErrorOf(version.status());
-    if (*version < metadata::kRulesDeletionProtection) {
-      return efs::BadRequest("Deletion protection needs `openefs cluster upgrade` first.");
+    if (!efs::IsAvailable(call, *file_system)) return efs::NotAvailable(*file_system);
+    if (auto error = efs::RefuseBeforeUpgrade(call, metadata::kRulesDeletionProtection,
+                                              "Deletion protection")) {
+      return *error;
     }
   }
   file_system->set_deletion_protection(enabled);

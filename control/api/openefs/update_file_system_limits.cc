@@ -23,7 +23,7 @@ ApiResult UpdateFileSystemLimits(const efs::Call& call) {
   const std::string owner = input.Has("OwnerId") ? input.Text("OwnerId") : call.caller.account;
   auto file_system = call.records.Find<pb::EfsFileSystem>(efs_keys::FileSystem(owner, id));
   if (!file_system) return efs::FileSystemNotFound(id);
-  if (file_system->state() != pb::EFS_AVAILABLE) return efs::NotAvailable(*file_system);
+  if (!efs::IsAvailable(call, *file_system)) return efs::NotAvailable(*file_system);
   pb::Throughput* throughput = file_system->mutable_throughput();
   if (input.Has("Limits")) throughput->set_limits(LimitsOf(input.Text("Limits")));
   if (auto error = SetRates(input, throughput->mutable_rates())) return *error;

@@ -81,6 +81,14 @@ std::vector<Member> MembersOf(const char* members) {
   return all;
 }
 
+// `sentence` is the member's path, a blank, the rule and a full stop. Beyond AWS, the parts are
+// also given apart, so that the console can name its own field.
+ApiError MemberError(const char* code, const std::string& sentence) {
+  const std::pair<std::string, std::string> parts =
+      absl::StrSplit(absl::StripSuffix(sentence, "."), absl::MaxSplits(' ', 1));
+  return {400, code, sentence, {{"Member", parts.first}, {"Reason", parts.second}}};
+}
+
 // A member of the URI or the query has come as text.
 json::value FromText(const Shape& shape, const std::string& text) {
   double number = 0;
@@ -117,9 +125,9 @@ std::variant<json::object, ApiError> Model::Read(const ApiRequest& request,
     const Shape& shape = ShapeOf(member.name);
     json::value value = FindMember(request, shape);
     if (value.is_null() && !member.required) continue;
-    if (value.is_null()) return ApiError{400, missing_code_, member.name + " is required.", {}};
+    if (value.is_null()) return MemberError(missing_code_, member.name + " is required.");
     std::string wrong = Check(member.name, shape, value);
-    if (!wrong.empty()) return ApiError{400, code_, std::move(wrong), {}};
+    if (!wrong.empty()) return MemberError(code_, wrong);
     read[member.name] = std::move(value);
   }
   return read;

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "control/keys/change_data_key.h"
+#include "control/records/typed_records.h"
 #include "control/resources/master_keys.h"
 #include "metadata/secrets/master_key.h"
 #include "proto/efs_keys.h"
@@ -63,7 +64,9 @@ TEST_CASE("an omitted Encrypted reads back false, and the data has a key all the
   CHECK(DataKeyOf(kms, kms.FileSystem(id)).size() == 32);
   CHECK(kms.ErrorCode("CreateFileSystem", {{"CreationToken", "0"}, {"Encrypted", true}}) ==
         "FileSystemAlreadyExists");
-  REQUIRE(ChangeDataKey(kms.records, kms.cluster, kms.root, nullptr, kms.kAccount, id).ok());
+  REQUIRE(DecideOrFail(kms.records, [&](Draft& draft) {
+            return ChangeDataKey(draft, kms.cluster, kms.root, nullptr, kms.kAccount, id);
+          }).ok());
   for (const json::object& description : {made, describe()}) {
     CHECK(description.at("Encrypted") == false);
     CHECK_FALSE(description.contains("KmsKeyId"));
