@@ -14,6 +14,7 @@
 #include "cli/backup/store_directory.h"
 #include "cli/cluster/client_networks.h"
 #include "cli/cluster/first_mount.h"
+#include "cli/cluster/issue_token.h"
 #include "cli/cluster/next_steps.h"
 #include "cli/cluster/zone_range_change.h"
 #include "cli/connection/cluster_connection.h"
@@ -102,7 +103,7 @@ absl::Status CheckNewRoles(const std::vector<HostRole>& roles) {
     return absl::FailedPreconditionError(
         absl::StrCat(role.name,
                      " would be new, and the cluster serves already: `openefs cluster token "
-                     "create` prints a token, and `openefs cluster join TOKEN` adds disks and "
+                     "create` prints a token, and `openefs cluster join` adds disks and "
                      "roles, on this host as on others"));
   }
   return absl::OkStatus();
@@ -356,7 +357,7 @@ absl::Status InviteHosts(const InitOptions& options, const HostRole& metadata,
                "On each of the %u other hosts, within %lld hours, with its own zone "
                "(for more hosts: `openefs cluster token create`):\n",
                options.hosts - 1, static_cast<long long>(options.token_hours));
-  std::printf("openefs cluster join %s --az AZ\n", token.ToString().c_str());
+  std::printf("%s --az AZ\n", JoinCommand(token).c_str());
   return absl::OkStatus();
 }
 

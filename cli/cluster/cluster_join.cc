@@ -18,6 +18,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/backup/store_directory.h"
 #include "cli/cluster/first_mount.h"
+#include "cli/cluster/issue_token.h"
 #include "cli/cluster/second_disk.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/id_file.h"
@@ -208,7 +209,10 @@ class Join {
 
  private:
   absl::Status Prepare() {
-    absl::StatusOr<control::JoinToken> token = control::JoinToken::Parse(options_.token);
+    const absl::StatusOr<std::string> text =
+        options_.token.empty() ? ReadJoinToken() : options_.token;
+    if (!text.ok()) return text.status();
+    absl::StatusOr<control::JoinToken> token = control::JoinToken::Parse(*text);
     if (!token.ok()) return token.status();
     token_ = *std::move(token);
     if (!names_roles_) options_.host.roles = token_.roles;
@@ -384,15 +388,16 @@ void AddClusterJoinCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<JoinOptions>();
   CLI::App* join = cluster.add_subcommand(
       "join", "Add this host to a cluster. Repeat it to resume, or to add disks and roles");
-  join->add_option("token", options->token,
-                   "From `openefs cluster init` or `openefs cluster token create`")
-      ->required();
+  join->add_option(
+      "token", options->token,
+      "From `openefs cluster init` or `openefs cluster token create`. Default: read it "
+      "from standard input, where `ps` does not show it");
   AddHostOptions(*join, &options->host);
   auto old = std::make_shared<legacy::JoinOptions>();
   join->add_option("--member", old->members,
                    "Legacy form, for clusters WITHOUT ENCRYPTION: HOST[:PORT] of a metadata node. "
                    "Name a role instead of a token. Writes one file and starts nothing")
-      ->needs("--address");
+      ->needs("--address", "token");
   SelectLegacyFormBy(*join, "--member", {"token", "--az", "--address", "--data-dir", "--nfs-port"});
   join->add_option("--node-id", old->node_id,
                    "An id that was never used. Default: the next free one")

@@ -149,9 +149,9 @@ void PrintJoinCommand(const ReplaceHostOptions& options, HostSurvey& survey,
     return;
   }
   SafePrintf(
-      "On the replacement, within 24 hours, with --disk for each of its empty disks:\nopenefs "
-      "cluster join %s --az %s --roles %s\n",
-      token->ToString(), host.begin()->second.az, absl::StrJoin(roles, ","));
+      "On the replacement, within 24 hours, with --disk for each of its empty disks:\n"
+      "%s --az %s --roles %s\n",
+      JoinCommand(*token), host.begin()->second.az, absl::StrJoin(roles, ","));
 }
 
 absl::Status ReplaceHost(const ReplaceHostOptions& options) {

@@ -1,9 +1,16 @@
 #include "cli/cluster/issue_token.h"
 
+#include <unistd.h>
+
+#include <iomanip>
+#include <iostream>
 #include <string>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "cli/connection/find_root_key.h"
+#include "cli/input/passphrase.h"
+#include "common/assign_or_return.h"
 #include "common/calls/revocation_list.h"
 #include "common/config/role_config.h"
 #include "common/files.h"
@@ -39,6 +46,24 @@ absl::StatusOr<control::JoinToken> IssueJoinToken(const ClusterLocation& locatio
   const absl::StatusOr<std::string> authority = ReadSmallFile(config->cluster_ca);
   if (!authority.ok()) return authority.status();
   return control::CreateJoinToken(*cluster.client, **root_key, *authority, members, limits);
+}
+
+std::string JoinCommand(const control::JoinToken& token) {
+  return "echo " + token.ToString() + " | openefs cluster join";
+}
+
+absl::StatusOr<std::string> ReadJoinToken() {
+  constexpr int kMaxTokenBytes = 64 << 10;
+  std::string token;
+  if (::isatty(STDIN_FILENO) != 0) {
+    OPENEFS_ASSIGN_OR_RETURN(token, AskSecret("Join token"));
+  } else {
+    std::cin >> std::setw(kMaxTokenBytes) >> token;
+  }
+  absl::StripAsciiWhitespace(&token);
+  if (!token.empty()) return token;
+  return absl::InvalidArgumentError(
+      "standard input has no join token: run `echo TOKEN | openefs cluster join ...`");
 }
 
 }  // namespace openefs::cli

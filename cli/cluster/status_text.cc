@@ -213,7 +213,12 @@ std::string DataNodeCell(const Observation& seen, const pb::DataNode& node) {
   if (control::SickParts(seen.metadata_nodes).disks().contains({Role::kDataNode, node.node_id()})) {
     text += ", SICK DISK";
   }
-  if (node.full()) text += ", DISK FULL";
+  const auto status = seen.data_nodes.find(node.node_id());
+  if (status != seen.data_nodes.end() && status->second.directory_missing()) {
+    text += ", DIRECTORY MISSING";
+  } else if (node.full()) {
+    text += ", DISK FULL";
+  }
   if (node.draining()) text += ", draining";
   if (seen.unreconciled.contains(node.node_id())) text += ", reconciling";
   return text;

@@ -15,6 +15,7 @@
 #include "common/random.h"
 #include "control/api/backup/actions.h"
 #include "control/api/query.h"
+#include "control/http/origin.h"
 #include "control/resources/added_subnets.h"
 #include "control/resources/network.h"
 #include "metadata/secrets/root_key_claim.h"
@@ -46,23 +47,31 @@ control::FormHandler QueryHandlerOf(const control::ApiServices& services) {
 
 }  // namespace
 
-control::HttpServerOptions ListenAt(const std::string& address_and_port) {
+control::HttpServerOptions ListenAt(const std::string& address_and_port,
+                                    std::vector<std::string> proxies) {
   control::HttpServerOptions http;
+  http.proxies = std::move(proxies);
   http.addresses = {HostIn(address_and_port)};
   http.port = static_cast<uint16_t>(std::stoi(PortIn(address_and_port)));
   return http;
+}
+
+std::string ApiUrl(const std::string& address_and_port) {
+  const std::string host = HostIn(address_and_port);
+  return absl::StrCat(
+      control::IsLoopbackClient(host) ? "http://" : "https://",
+      JoinHostPort(IsAnyAddress(host) ? "127.0.0.1" : host, PortIn(address_and_port)));
 }
 
 // The region has two names: boto3 reads the long one, the SDKs for JavaScript and Java the short
 // one.
 std::string ApiLine(const std::string& address_and_port, const std::string& region,
                     const pb::EfsAccessKey& key) {
-  const size_t colon = address_and_port.rfind(':');
-  const std::string host = address_and_port.substr(0, colon);
-  return absl::StrCat("export AWS_ENDPOINT_URL=http://", IsAnyAddress(host) ? "127.0.0.1" : host,
-                      address_and_port.substr(colon), " AWS_REGION=", region,
-                      " AWS_DEFAULT_REGION=", region, " AWS_ACCESS_KEY_ID=", key.id(),
-                      " AWS_SECRET_ACCESS_KEY=", key.secret());
+  const std::string url = ApiUrl(address_and_port);
+  return absl::StrCat("export AWS_ENDPOINT_URL=", url,
+                      url.starts_with("https:") ? " AWS_CA_BUNDLE=$PWD/openefs-ca.pem" : "",
+                      " AWS_REGION=", region, " AWS_DEFAULT_REGION=", region,
+                      " AWS_ACCESS_KEY_ID=", key.id(), " AWS_SECRET_ACCESS_KEY=", key.secret());
 }
 
 ApiRole::ApiRole(metadata::MetadataClient* client, const control::KnownAddresses& metadata_nodes,

@@ -24,7 +24,11 @@
 namespace openefs::cli {
 
 // "10.0.1.41:2999", as configurations have it.
-control::HttpServerOptions ListenAt(const std::string& address_and_port);
+control::HttpServerOptions ListenAt(const std::string& address_and_port,
+                                    std::vector<std::string> proxies);
+
+// With https:// unless it listens on loopback alone.
+std::string ApiUrl(const std::string& address_and_port);
 
 // What tells a shell's clients of Amazon EFS where the API is, and who they are.
 std::string ApiLine(const std::string& address_and_port, const std::string& region,

@@ -95,10 +95,10 @@ class ControlProcess final : public RunningRole {
     certificate.names = config.api_names;
     if (!config.advertise.empty())
       certificate.names.insert(certificate.names.begin(), config.advertise);
-    api_ = std::make_unique<ApiRole>(client_.get(), client_->Addresses(), security_,
-                                     std::move(network), config.api_limits, root_key_, kms_,
-                                     control::FileDataAccess{blobs_.get(), control_.data_keys()},
-                                     ListenAt(config.api_listen), std::move(certificate));
+    api_ = std::make_unique<ApiRole>(
+        client_.get(), client_->Addresses(), security_, std::move(network), config.api_limits,
+        root_key_, kms_, control::FileDataAccess{blobs_.get(), control_.data_keys()},
+        ListenAt(config.api_listen, config.api_proxies), std::move(certificate));
     return api_->Start();
   }
 

@@ -13,6 +13,7 @@
 #include "cli/daemon/shutdown.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
+#include "common/ip_range.h"
 
 namespace openefs::cli {
 namespace {
@@ -39,6 +40,8 @@ int RunDev(const EmbeddedClusterOptions& options) {
   if (!(*cluster)->api_line().empty()) {
     std::printf("%s\n%s  the console; sign in with that key\n", (*cluster)->api_line().c_str(),
                 (*cluster)->console_url().c_str());
+    if ((*cluster)->console_url().starts_with("https:"))
+      std::printf("openefs fs ca >openefs-ca.pem  # the certificate that AWS_CA_BUNDLE names\n");
   }
   std::fflush(stdout);
   WaitForShutdownSignal();
@@ -103,6 +106,13 @@ void AddAddressOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
   dev.add_option("--api-listen", options->api_listen, "Address of the EFS API; empty for none")
       ->capture_default_str()
       ->envname("OPENEFS_API_LISTEN");
+  dev.add_option("--api-proxies", options->api_proxies,
+                 "Networks of proxies, which may use plain HTTP and name their clients")
+      ->delimiter(',')
+      ->check([](const std::string& text) {
+        return IpRange::Parse(text) ? "" : "needs a network such as 10.0.1.0/24";
+      })
+      ->envname("OPENEFS_API_PROXIES");
   dev.add_option_function<std::vector<std::string>>(
          "--api-limits",
          [options](const std::vector<std::string>& limits) { SetLimits(limits, options); },

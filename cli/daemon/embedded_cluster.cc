@@ -326,7 +326,7 @@ absl::Status EmbeddedClusterImpl::StartApi() {
       client_.get(), [addresses = status_addresses_] { return addresses; }, control_security_,
       network, options_.api_limits, root_key_, kms_,
       control::FileDataAccess{control_blobs_.get(), control_->data_keys()},
-      ListenAt(options_.api_listen));
+      ListenAt(options_.api_listen, options_.api_proxies));
   if (absl::Status started = api_->Start(); !started.ok()) return started;
   // So that commands find it as soon as the lines below are printed.
   metadata::RecordStore records(client_.get());
@@ -337,7 +337,7 @@ absl::Status EmbeddedClusterImpl::StartApi() {
                        : control::PutAccessKey(records, root_key_.get(), options_.access_key_id,
                                                options_.secret_access_key);
   if (!key.ok()) return key.status();
-  console_url_ = absl::StrCat("http://", options_.api_listen, "/console/");
+  console_url_ = ApiUrl(options_.api_listen) + "/console/";
   api_line_ = ApiLine(options_.api_listen, network.region, *key);
   return absl::OkStatus();
 }

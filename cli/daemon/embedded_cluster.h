@@ -33,7 +33,8 @@ struct EmbeddedClusterOptions {
       DefaultMetadataCacheBytes() >> 20;          // of all metadata replicas together
   std::string metrics_listen = "127.0.0.1:9490";  // empty: none
   std::string api_listen = "127.0.0.1:2999";      // empty: none
-  bool backup_store = true;                       // sets a default one beside data_dir
+  std::vector<std::string> api_proxies;
+  bool backup_store = true;  // sets a default one beside data_dir
   ApiLimits api_limits;
   // Addresses that this machine has and mount targets get, shared out among the zones. Empty:
   // 127.<az>.0.0/16 for each AZ.

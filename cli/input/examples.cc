@@ -44,7 +44,7 @@ constexpr HelpExample kHelpExamples[] = {
     {"cluster", "status"},
     {"cluster status", "--config /etc/openefs/control.yaml"},
     {"cluster init", "--az az-a --disk /mnt/disk1 --subnet az-a=10.0.1.128/25"},
-    {"cluster join", "TOKEN --az az-b --disk /mnt/disk1"},
+    {"cluster join", "--az az-b --disk /mnt/disk1"},
     {"cluster leave", ""},
     {"cluster restart", "--wait 300"},
     {"cluster set-address", "10.1.0.12 --peer 10.1.0.11"},

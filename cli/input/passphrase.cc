@@ -21,8 +21,9 @@ struct Close {
   void operator()(FILE* file) const { std::fclose(file); }
 };
 
-// Without showing it.
-absl::StatusOr<std::string> Ask(const char* question) {
+}  // namespace
+
+absl::StatusOr<std::string> AskSecret(const char* question) {
   const std::unique_ptr<FILE, Close> terminal(std::fopen("/dev/tty", "r+"));
   if (terminal == nullptr) {
     return absl::FailedPreconditionError(
@@ -45,6 +46,8 @@ absl::StatusOr<std::string> Ask(const char* question) {
   return line;
 }
 
+namespace {
+
 absl::StatusOr<Passphrase> ReadFirstLine(const std::string& path) {
   std::ifstream file(path);
   std::string bytes;
@@ -64,7 +67,7 @@ absl::StatusOr<Passphrase> ReadFirstLine(const std::string& path) {
 }
 
 absl::StatusOr<Passphrase> AskForPassphrase() {
-  const absl::StatusOr<std::string> typed = Ask("Passphrase");
+  const absl::StatusOr<std::string> typed = AskSecret("Passphrase");
   if (!typed.ok()) return typed.status();
   return Passphrase{*typed, *typed};
 }
@@ -80,7 +83,7 @@ absl::StatusOr<Passphrase> ReadPassphrase(const std::string& file, bool fresh) {
   }
   if (passphrase->text.empty()) return absl::InvalidArgumentError("the passphrase is empty");
   if (!fresh || !file.empty()) return passphrase;
-  const absl::StatusOr<std::string> again = Ask("Repeat the passphrase");
+  const absl::StatusOr<std::string> again = AskSecret("Repeat the passphrase");
   if (!again.ok()) return again.status();
   if (*again == passphrase->text) return passphrase;
   return absl::InvalidArgumentError("the passphrases do not match");

@@ -13,6 +13,9 @@ struct Passphrase {
   std::string bytes;
 };
 
+// Asks at the terminal, without showing the answer.
+absl::StatusOr<std::string> AskSecret(const char* question);
+
 // The first line of `file`; without one (empty) whoever sits at the terminal is asked, and twice if
 // it is a `fresh` one, which must have 12 characters. Errors are one line.
 absl::StatusOr<Passphrase> ReadPassphrase(const std::string& file, bool fresh);

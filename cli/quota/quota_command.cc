@@ -38,6 +38,9 @@ CLI::App& AddQuotaOptions(CLI::App& command, QuotaOptions* options) {
       "--access-point",
       [options](const std::string& id) { options->members["AccessPointId"] = id; },
       "The root directory of an access point (fsap-...)");
+  which->add_option_function<std::string>(
+      "--id", [options](const std::string& id) { options->members["QuotaId"] = id; },
+      "The quota with this id, as metrics and alerts name it (directory-1234)");
   AddQuotaOwnerOption(*which, "--user", "Uid", "The files of a user", options);
   AddQuotaOwnerOption(*which, "--group", "Gid", "The files of a group", options);
   which->require_option(0, 1);

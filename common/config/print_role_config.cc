@@ -152,6 +152,7 @@ std::string PrintSubnets(const std::vector<SubnetConfig>& subnets) {
 void PrintControlKeys(const RoleConfig& config, std::string& text) {
   if (config.api_listen.empty()) return;
   Line(text, "api_listen", Quoted(config.api_listen));
+  if (!config.api_proxies.empty()) Line(text, "api_proxies", QuotedList(config.api_proxies));
   if (!config.api_names.empty()) Line(text, "api_names", QuotedList(config.api_names));
   Line(text, "region", Quoted(config.region));
   if (config.nfs_port != RoleConfig().nfs_port)

@@ -250,8 +250,8 @@ absl::StatusOr<std::optional<KmsSettings>> ParseKms(const YAML::Node& node) {
   return *std::move(kms);
 }
 
-const std::array<Key, 52>& Keys() {
-  static const auto* keys = new std::array<Key, 52>{{
+const std::array<Key, 53>& Keys() {
+  static const auto* keys = new std::array<Key, 53>{{
       {"cluster_id", kAll, Into(&RoleConfig::cluster_id, &ParseClusterId)},
       {"az", kAll, Into(&RoleConfig::az, &ParseUtf8Text)},
       {"metadata_nodes", kAll, Into(&RoleConfig::metadata_nodes, &ParseMetadataNodes)},
@@ -289,6 +289,7 @@ const std::array<Key, 52>& Keys() {
       {"dns_port", kOptional, IntegerInto(&RoleConfig::dns_port, 0, UINT16_MAX)},
       {"dns_networks", kOptional, Into(&RoleConfig::dns_networks, &ParseClientNetworks)},
       {"api_listen", kOptional, Into(&RoleConfig::api_listen, &ParseHostPort)},
+      {"api_proxies", kOptional, Into(&RoleConfig::api_proxies, &ParseRanges)},
       {"api_names", kOptional, Into(&RoleConfig::api_names, &ParseServerNames)},
       {"region", kOptional, Into(&RoleConfig::region, &ParseUtf8Text)},
       {"subnets", kOptional, Into(&RoleConfig::subnets, &ParseSubnets)},

@@ -14,11 +14,13 @@ struct Opinion {
   Named named = Named::kNot;
 };
 
-Opinion Ask(const Policy& policy, const Request& request) {
+// `for_mounts` stands in for the request in the statements that also cover mounts.
+Opinion Ask(const Policy& policy, const Request& request, const Request& for_mounts) {
   Opinion opinion;
   const bool names_ipv6 = std::ranges::any_of(policy.statements(), &Statement::NamesIpv6Range);
   for (const Statement& statement : policy.statements()) {
-    const Named named = statement.Match(request, names_ipv6);
+    const bool covers_mounts = statement.actions.Match("elasticfilesystem:clientmount");
+    const Named named = statement.Match(covers_mounts ? for_mounts : request, names_ipv6);
     if (named == Named::kNot) continue;
     if (!statement.allows) return {.denies = &statement};
     if (named > opinion.named) {
@@ -33,6 +35,13 @@ constexpr char kOfFileSystem[] = " of the file system's policy";
 constexpr char kOfIdentity[] = " of the identity's policy";
 
 // Nothing denies it.
+Opinion AskFileSystem(const Policy& policy, const Request& request) {
+  if (!request.via_loopback) return Ask(policy, request, request);
+  Request secure = request;
+  secure.secure_transport = true;
+  return Ask(policy, request, secure);
+}
+
 Decision DecideByAllows(const Opinion& identity, const Opinion& file_system, bool same_account) {
   const bool let_in = same_account || file_system.allows != nullptr;
   if (file_system.named >= (same_account ? Named::kByArn : Named::kAsEverybody)) {
@@ -62,8 +71,8 @@ Decision Decide(const Request& request, const Policy& identity, const Request& a
   const std::string_view account = AccountOf(request.principal);
   const bool same_account =
       !account.empty() && (at_source.resource == "*" || AccountOf(at_source.resource) == account);
-  const Opinion theirs = Ask(file_system, at_source);
-  const Opinion own = request.principal.empty() ? Opinion{} : Ask(identity, request);
+  const Opinion theirs = AskFileSystem(file_system, at_source);
+  const Opinion own = request.principal.empty() ? Opinion{} : Ask(identity, request, request);
   if (theirs.denies != nullptr) {
     return {false, "denied by " + theirs.denies->name + kOfFileSystem, true};
   }

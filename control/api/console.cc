@@ -1,9 +1,12 @@
 #include "control/api/console.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/sigv4.h"
 #include "control/http/uri.h"
@@ -49,6 +52,25 @@ const Page* FindPage(std::string_view name) {
 
 HttpResponse Redirect() { return {303, {{"Location", std::string(kFolder)}}, ""}; }
 
+// Whoever can change the sign-in page on its way gets the secret key.
+HttpResponse RequireTls(const HttpRequest& request) {
+  const std::string* host = request.Header("host");
+  const auto fits_host = [](char c) {
+    return absl::ascii_isalnum(c) || absl::StrContains("-.:[]", c);
+  };
+  // Behind a proxy that does not say so, the browser may be using TLS already.
+  const bool redirects = !request.proxied && host != nullptr && !host->empty() &&
+                         std::ranges::all_of(*host, fits_host);
+  HttpResponse response{403,
+                        {{"Content-Type", "text/plain; charset=utf-8"}},
+                        "The console needs https://. A proxy that ends TLS must be listed in "
+                        "api_proxies, and send X-Forwarded-Proto: https.\n"};
+  if (!redirects) return response;
+  response.status = 303;
+  response.headers.emplace_back("Location", absl::StrCat("https://", *host, std::string(kFolder)));
+  return response;
+}
+
 // Browsers keep the files but ask each time whether they are still the same, so that nobody has
 // half of an old console after an upgrade.
 HttpResponse Serve(const HttpRequest& request, std::string_view name) {
@@ -80,8 +102,10 @@ std::optional<HttpResponse> AnswerForConsole(const HttpRequest& request) {
   std::string_view path = PathOf(request.target);
   // A person who types the address of the server. Clients of the API sign what they ask.
   const bool visitor = path == "/" && request.Header("authorization") == nullptr;
-  if (visitor || path == "/console") return Redirect();
-  if (!path.starts_with(kFolder)) return std::nullopt;
+  const bool is_entrance = visitor || path == "/console";
+  if (!is_entrance && !path.starts_with(kFolder)) return std::nullopt;
+  if (request.exposed) return RequireTls(request);
+  if (is_entrance) return Redirect();
   path.remove_prefix(kFolder.size());
   return Serve(request, path.empty() ? kFirstPage : path);
 }

@@ -44,6 +44,11 @@ constexpr size_t kMaxLoggedBytes = 200;
 
 constexpr size_t kAuditedKeyIdBytes = 20;
 
+constexpr char kPlainHttpRefused[] =
+    "Plain HTTP is accepted only from loopback. Use https:// at the same port; `openefs fs ca` "
+    "prints the certificate for AWS_CA_BUNDLE. A proxy that ends TLS must be listed in "
+    "api_proxies.";
+
 ApiError BadRequest(std::string message) { return {400, "BadRequest", std::move(message), {}}; }
 
 std::variant<boost::json::object, ApiError> ParseBody(const std::string& body) {
@@ -161,6 +166,7 @@ Dispatcher::Dispatcher(const ApiServices& services, const std::vector<ApiAction>
       forms_(std::move(forms)),
       keys_(&services.records, &services.clock, services.root_key),
       log_gate_(&services.clock),
+      plain_requests_(&services.records, &services.clock),
       auditor_(&services.metadata, &services.clock) {}
 
 HttpResponse Dispatcher::Handle(const HttpRequest& request) {
@@ -178,10 +184,15 @@ HttpResponse Dispatcher::Handle(const HttpRequest& request) {
 }
 
 HttpResponse Dispatcher::Answer(Call& call) {
-  if (const auto error = Authenticate(call)) {
-    call.audit.error_code = error->code;  // the message may quote a session token
-    LogRefusal(call, *error);
-    return RenderError(call.protocol, *error, call.id);
+  std::optional<ApiError> refusal = Authenticate(call);
+  if (call.request.exposed && !call.request.proxied) {
+    if (!refusal) plain_requests_.Note(call.caller);  // so that no stranger can change the status
+    refusal = AccessDenied(call.protocol, kPlainHttpRefused);
+  }
+  if (refusal) {
+    call.audit.error_code = refusal->code;  // the message may quote a session token
+    LogRefusal(call, *refusal);
+    return RenderError(call.protocol, *refusal, call.id);
   }
   const bool is_form = call.protocol == Protocol::kQuery || call.protocol == Protocol::kEc2;
   if (is_form && call.service != kCloudWatch) {
@@ -228,8 +239,8 @@ std::optional<ApiError> Dispatcher::Authenticate(Call& call) {
     return ErrorOf(call.protocol, *error);
   }
   call.key = *key;
-  call.caller = {(*key)->account(),   (*key)->user(), (*key)->id(),
-                 call.request.client, (*key)->role(), (*key)->policy()};
+  call.caller = {(*key)->account(), (*key)->user(),   (*key)->id(),       call.request.client,
+                 (*key)->role(),    (*key)->policy(), call.request.secure};
   call.audit.caller = call.caller;
   return CheckService(call.protocol, call.service);
 }

@@ -10,6 +10,7 @@
 #include "common/log_gate.h"
 #include "control/api/auth/access_keys.h"
 #include "control/api/auth/permission.h"
+#include "control/api/auth/plain_requests.h"
 #include "control/api/protocol/router.h"
 #include "control/audit/api_auditor.h"
 #include "control/http/http.h"
@@ -54,6 +55,7 @@ class Dispatcher {
   const FormHandler forms_;
   AccessKeys keys_;
   LogGate log_gate_;
+  PlainRequests plain_requests_;
   ApiAuditor auditor_;
 };
 

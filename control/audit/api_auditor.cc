@@ -1,5 +1,6 @@
 #include "control/audit/api_auditor.h"
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/log.h"
 #include "common/metrics/metrics.h"
@@ -30,6 +31,15 @@ void LogAuditRecord(const AuditRecord& record, const std::string& result) {
        {"result", result}});
 }
 
+// Equal for the repetitions of a refused read. Empty: it is a change, or nobody's.
+std::string RefusedReadKey(const AuditRecord& record) {
+  if (!record.read_only || record.caller.account.empty()) return "";
+  std::string key = absl::StrJoin(
+      {record.caller.access_key, record.caller.address, record.name, record.error_code}, " ");
+  for (const auto& [arn, name] : record.resources) absl::StrAppend(&key, " ", arn);
+  return key;
+}
+
 }  // namespace
 
 ApiAuditor::Budget& ApiAuditor::BudgetOf(const AuditRecord& record) {
@@ -37,6 +47,8 @@ ApiAuditor::Budget& ApiAuditor::BudgetOf(const AuditRecord& record) {
   if (std::exchange(minute_, minute) != minute) {
     std::erase_if(budgets_, [](const auto& each) { return each.second.dropped == 0; });
     for (auto& [key, budget] : budgets_) budget.refusals = 0;
+    const int64_t oldest_ms = clock_->MonotonicMs() - kRepeatedReadMs;
+    std::erase_if(stored_reads_, [&](const auto& each) { return each.second <= oldest_ms; });
   }
   return budgets_[{record.caller.account.empty() ? "" : record.caller.access_key,
                    record.read_only}];
@@ -45,11 +57,13 @@ ApiAuditor::Budget& ApiAuditor::BudgetOf(const AuditRecord& record) {
 bool ApiAuditor::AdmitRefusal(AuditRecord& record, bool written_ahead) {
   MutexLock lock(mu_);
   Budget& budget = BudgetOf(record);
-  if (budget.refusals >= kRefusalsPerMinute && !written_ahead) {
+  const std::string read = RefusedReadKey(record);
+  if ((budget.refusals >= kRefusalsPerMinute && !written_ahead) || stored_reads_.contains(read)) {
     ++budget.dropped;
     return false;
   }
   ++budget.refusals;
+  if (!read.empty()) stored_reads_[read] = clock_->MonotonicMs();
   record.dropped_before = std::exchange(budget.dropped, 0);
   return true;
 }

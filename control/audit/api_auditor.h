@@ -20,6 +20,8 @@ class ApiAuditor {
  public:
   // For each access key, with reads and changes counted apart. Unidentified callers count as one.
   static constexpr int kRefusalsPerMinute = 60;
+  // An open console polls, so the same refused read of one key and address is stored only so often.
+  static constexpr int64_t kRepeatedReadMs = 15 * 60'000;
 
   ApiAuditor(metadata::MetadataClient* client, const Clock* clock)
       : client_(client), clock_(clock) {}
@@ -48,6 +50,8 @@ class ApiAuditor {
   int64_t minute_ ABSL_GUARDED_BY(mu_) = 0;
   // By access key and read_only. Only keys that exist get an entry.
   std::map<std::pair<std::string, bool>, Budget> budgets_ ABSL_GUARDED_BY(mu_);
+  // When each refused read was stored. The budgets bound it.
+  std::map<std::string, int64_t> stored_reads_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace openefs::control

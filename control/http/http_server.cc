@@ -35,6 +35,7 @@
 #include "common/mutex.h"
 #include "control/http/http_answer.h"
 #include "control/http/http_socket.h"
+#include "control/http/origin.h"
 #include "control/http/request_id.h"
 
 namespace openefs::control {
@@ -192,6 +193,7 @@ class Engine {
   std::string HeadOf(const HttpResponse& response, bool keep_alive);
   bool stopping() const { return stopping_; }
   tls::ServerContext* tls() const { return tls_; }
+  const std::vector<std::string>& proxies() const { return options_.proxies; }
 
  private:
   absl::Status ListenOn(const std::string& address);
@@ -293,7 +295,9 @@ awaitable<void> Connection::Receive() {
   head_only_ = message.method() == http::verb::head;
   HttpRequest request = ToRequest(message, client_);
   request.body = std::move(message.body());
-  request.exposed = socket_.IsExposed();
+  request.secure = socket_.HasTls();
+  if (!FindOrigin(engine_->proxies(), request))
+    co_return Answer(Refusal(400, "BadRequest", "X-Forwarded-For must list IP addresses."));
   engine_->Run(shared_from_this(), std::move(request));
 }
 

@@ -16,14 +16,6 @@ constexpr auto kUseTuple = asio::as_tuple(asio::use_awaitable);
 
 }  // namespace
 
-bool HttpSocket::IsExposed() const {
-  if (tls_ != nullptr) return false;
-  Error gone;
-  const asio::ip::address own = socket_.local_endpoint(gone).address();
-  const asio::ip::address peer = socket_.remote_endpoint(gone).address();
-  return gone || (peer != own && !peer.is_loopback());
-}
-
 awaitable<Error> HttpSocket::AwaitBytes() {
   if (sends_ && tls_ != nullptr && tls_->HasUnread()) co_return Error();
   const auto [error] = co_await socket_.async_wait(tcp::socket::wait_read, kUseTuple);

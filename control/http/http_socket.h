@@ -20,8 +20,7 @@ class HttpSocket {
   explicit HttpSocket(boost::asio::ip::tcp::socket socket) : socket_(std::move(socket)) {}
 
   auto executor() { return socket_.get_executor(); }
-  // Whether others on a network can read what it carries.
-  bool IsExposed() const;
+  bool HasTls() const { return tls_ != nullptr; }
 
   boost::asio::awaitable<Error> AwaitBytes();
   // After the first AwaitBytes: answers a handshake, if the client begins with one. `context` may

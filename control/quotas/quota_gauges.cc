@@ -27,13 +27,11 @@ QuotaGauges::QuotaGauges(const std::string& file_system)
 
 void QuotaGauges::KeepShown() { table_.ShowForMs(kQuotaGaugesShownMs); }
 
-void QuotaGauges::Set(const std::vector<metadata::QuotaSummary>& quotas,
-                      const std::map<InodeId, std::string>& paths) {
+void QuotaGauges::Set(const std::vector<metadata::QuotaSummary>& quotas) {
   KeepShown();
   std::set<std::string> gone = std::exchange(names_, {});
   for (const metadata::QuotaSummary& quota : quotas) {
-    std::string name = quota.IsDirectory() ? paths.at(quota.id.number()) : "";
-    if (!name.starts_with('/') || names_.contains(name)) name = QuotaIdText(quota.id);
+    std::string name = QuotaIdText(quota.id);
     const pb::QuotaAmount& limit = quota.record.limit();
     table_.Set(name, {static_cast<double>(quota.used.bytes()), LimitCell(limit.bytes()),
                       static_cast<double>(quota.used.files()), LimitCell(limit.files())});

@@ -1,7 +1,6 @@
 // The limits and the usage of quotas, for Prometheus.
 #pragma once
 
-#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -15,9 +14,8 @@ class QuotaGauges {
  public:
   explicit QuotaGauges(const std::string& file_system);
 
-  // Replaces all series. `paths` is from FindPathsOfQuotas.
-  void Set(const std::vector<metadata::QuotaSummary>& quotas,
-           const std::map<InodeId, std::string>& paths);
+  // Replaces all series. They have the quotas' ids, because anybody can read the metrics.
+  void Set(const std::vector<metadata::QuotaSummary>& quotas);
   // The series disappear unless this is called again soon: another process may have the job then.
   void KeepShown();
 

@@ -12,7 +12,6 @@
 #include "control/quotas/default_quotas.h"
 #include "control/quotas/jobs.h"
 #include "control/quotas/quota_gauges.h"
-#include "control/quotas/quota_paths.h"
 #include "control/quotas/quota_tags.h"
 #include "control/records/follow_records.h"
 #include "control/records/test_scale.h"
@@ -153,9 +152,8 @@ absl::StatusOr<int64_t> TendQuotasJob::Visit(JobContext& context, TendedFileSyst
     MutexLock lock(mu_);
     gauges_.erase(fs.id());
   } else {
-    const auto paths = FindPathsOfQuotas(context.metadata, fs.fs_id(), all->quotas);
     MutexLock lock(mu_);
-    gauges_.try_emplace(fs.id(), fs.id()).first->second.Set(all->quotas, paths);
+    gauges_.try_emplace(fs.id(), fs.id()).first->second.Set(all->quotas);
     // The quota of an access point that was just created must not look abandoned.
     OPENEFS_RETURN_IF_ERROR(FollowAccessPoints(context));
   }

@@ -66,6 +66,13 @@ void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
     ReportSilentNode(who, where, port);
   } else if (node.status() != pb::NODE_UP) {
     Degrade(who + " is down.", {"systemctl start openefs.target", or_replace});
+  } else if (seen_.data_nodes.contains(id) && seen_.data_nodes.at(id).directory_missing()) {
+    Degrade(absl::StrCat(who, " has lost its directory ",
+                         ToValidUtf8(seen_.data_nodes.at(id).directory()), "."),
+            {"findmnt", absl::StrCat(where,
+                                     "; mount the disk or move the directory back. If it is "
+                                     "lost: openefs cluster replace-disk --node ",
+                                     id)});
   } else if (node.full() && seen_.data_nodes.contains(id) && seen_.data_nodes.at(id).index_full()) {
     Degrade(who + " has a full index disk.",
             {"df -h", where + "; free space on the disk of its index_dir"});

@@ -75,12 +75,14 @@ void JudgeDataDisk(const Observation& seen, bool is_sick, const std::string& rec
                    ClusterDisk& disk) {
   const pb::DataNode& node = *FindDataNode(seen.state.map(), disk.node.second);
   const auto found = seen.data_nodes.find(disk.node.second);
-  if (found != seen.data_nodes.end()) MeasureDisk(found->second, disk);
-  disk.is_usable = node.status() == pb::NODE_UP && !is_sick;
+  const bool is_missing = found != seen.data_nodes.end() && found->second.directory_missing();
+  if (found != seen.data_nodes.end() && !is_missing) MeasureDisk(found->second, disk);
+  disk.is_usable = node.status() == pb::NODE_UP && !is_sick && !is_missing;
   disk.state = !node.offered_store_id().empty() ? "empty or different"
                : is_sick                        ? "sick"
                : node.status() != pb::NODE_UP   ? "down"
                : found == seen.data_nodes.end() ? "unknown"
+               : is_missing                     ? "missing"
                : node.full()                    ? "full"
                : node.draining()                ? "draining"
                : !receiving.empty()             ? receiving

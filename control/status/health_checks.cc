@@ -197,6 +197,13 @@ void HealthChecks::CheckAdministration() {
                         " (", sources->front(), ")."),
            {"openefs replication list", "it names the cause"});
   }
+  if (seen_.plain_request) {
+    Advise(absl::StrCat("In the last hour, the API refused plain HTTP from ",
+                        seen_.plain_request->address(), " with the access key ",
+                        seen_.plain_request->access_key(), "."),
+           {"openefs fs ca",
+            "that program needs https:// and this certificate; a proxy needs api_proxies"});
+  }
   for (const auto& [channel, error] : seen_.notice_errors) {
     Advise(absl::StrCat("A notice could not be sent by ", channel, ": ", error, "."),
            {"openefs notices test", "on each control host; a message that arrives ends this note"});

@@ -168,6 +168,17 @@ absl::Status ReadNoticeRecords(metadata::RecordStore& records, Observation& seen
   return absl::OkStatus();
 }
 
+absl::Status ReadPlainRequest(metadata::RecordStore& records, Observation& seen) {
+  constexpr int64_t kRecentMs = 3'600'000;
+  OPENEFS_ASSIGN_OR_RETURN(const auto found, records.Read(efs_keys::RefusedPlainRequest()));
+  pb::RefusedPlainRequest refused;
+  if (refused.ParseFromString(found.value) &&
+      SystemClock::Get()->WallMs() < static_cast<int64_t>(refused.time_ms()) + kRecentMs) {
+    seen.plain_request = std::move(refused);
+  }
+  return absl::OkStatus();
+}
+
 // A probe needs a cluster that stores files, and it commits in the first namespace group.
 bool CanProbe(const Observation& seen) {
   const auto knows_probes = [&](GroupId id) {
@@ -224,6 +235,7 @@ absl::Status ClusterObserver::ReadSystemGroup(Observation& seen) {
   seen.front_ends = ListRunningFrontEnds(signal_, *client_);
   OPENEFS_RETURN_IF_ERROR(ReadAddressRecords(records, seen));
   OPENEFS_RETURN_IF_ERROR(ReadNoticeRecords(records, seen));
+  OPENEFS_RETURN_IF_ERROR(ReadPlainRequest(records, seen));
   // Last: a node that counts as reconciled has all its missing fragments in the queues by now.
   return CountBacklog(seen);
 }

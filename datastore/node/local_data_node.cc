@@ -355,6 +355,9 @@ void LocalDataNode::ReportSpace(pb::DataNodeStatus* status) {
   status->set_kept_bytes(KeptBytes(status->capacity_bytes(), node.reserve_bytes));
   status->set_reserve_bytes(node.reserve_bytes);
   status->set_directory(node.directory);
+  std::error_code unknown;
+  status->set_directory_missing(status->free_bytes() == 0 &&
+                                !std::filesystem::exists(node.directory, unknown) && !unknown);
   for (const std::string& disk : DisksBeneath(node.directory)) status->add_disks(disk);
   status->set_index_free_bytes(writer_->index_free_bytes());
   status->set_full(writer_->full());

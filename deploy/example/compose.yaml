@@ -21,6 +21,8 @@ services:
       OPENEFS_SECRET_ACCESS_KEY: *secret
       # What mount targets get: a part of the network that Docker gives to nobody (ip_range, below).
       OPENEFS_SUBNET: 172.30.49.128/25
+      # Lets the containers of this network, which share a public key, use plain HTTP.
+      OPENEFS_API_PROXIES: 172.30.49.0/24
     cap_add: [NET_ADMIN]
     # Without this line everything begins anew with the container.
     volumes: ["efs:/var/lib/openefs"]

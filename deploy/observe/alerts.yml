@@ -346,7 +346,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The quota {{ $labels.quota }} of {{ $labels.file_system }} is {{ $value | humanizePercentage }} full"
-          what_to_do: "Remove files, or raise the limit: openefs quota set"
+          what_to_do: "Remove files, or raise the limit. To see the quota: openefs quota list {{ $labels.file_system }} --id {{ $labels.quota }}"
 
       - alert: OpenefsThroughputAtLimit
         expr: >-

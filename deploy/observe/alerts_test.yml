@@ -41,9 +41,9 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'openefs_quota_used_bytes{file_system="fs-1", quota="/home"}', values: 50x9 95x10}
-      - {series: 'openefs_quota_limit_bytes{file_system="fs-1", quota="/home"}', values: 100x20}
-      - {series: 'openefs_quota_used_files{file_system="fs-1", quota="/home"}', values: 900x20}
+      - {series: 'openefs_quota_used_bytes{file_system="fs-1", quota="directory-9"}', values: 50x9 95x10}
+      - {series: 'openefs_quota_limit_bytes{file_system="fs-1", quota="directory-9"}', values: 100x20}
+      - {series: 'openefs_quota_used_files{file_system="fs-1", quota="directory-9"}', values: 900x20}
       - {series: 'openefs_quota_used_files{file_system="fs-1", quota="user-7"}', values: 1x9 10x10}
       - {series: 'openefs_quota_limit_files{file_system="fs-1", quota="user-7"}', values: 10x20}
     alert_rule_test:
@@ -51,14 +51,14 @@ tests:
       - eval_time: 18m
         alertname: OpenefsQuotaAlmostFull
         exp_alerts:
-          - exp_labels: {severity: ticket, file_system: fs-1, quota: /home}
+          - exp_labels: {severity: ticket, file_system: fs-1, quota: directory-9}
             exp_annotations:
-              summary: "The quota /home of fs-1 is 95% full"
-              what_to_do: "Remove files, or raise the limit: openefs quota set"
+              summary: "The quota directory-9 of fs-1 is 95% full"
+              what_to_do: "Remove files, or raise the limit. To see the quota: openefs quota list fs-1 --id directory-9"
           - exp_labels: {severity: ticket, file_system: fs-1, quota: user-7}
             exp_annotations:
               summary: "The quota user-7 of fs-1 is 100% full"
-              what_to_do: "Remove files, or raise the limit: openefs quota set"
+              what_to_do: "Remove files, or raise the limit. To see the quota: openefs quota list fs-1 --id user-7"
 
   - name: backups fail or stall
     interval: 1m

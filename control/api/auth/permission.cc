@@ -2,10 +2,11 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "common/policy/arn.h"
 #include "control/http/json_text.h"
+#include "control/http/origin.h"
 #include "control/http/text.h"
-#include "absl/strings/str_cat.h"
 
 namespace openefs::control {
 namespace {
@@ -33,8 +34,8 @@ policy::Request PolicyRequestOf(const Caller& caller, const AccessCheck& check) 
   request.context = check.context;
   request.principal = policy::PrincipalArn(caller.account, caller.user, caller.role);
   request.source_ip = caller.address;
-  // What policies say about TLS is meant for mounts: AWS's own API has nothing else.
-  request.secure_transport = true;
+  request.secure_transport = caller.secure;
+  request.via_loopback = IsLoopbackClient(caller.address);
   return request;
 }
 
