@@ -265,6 +265,8 @@ if(NOT OPENEFS_SANITIZE)
   set_tests_properties("cli: partition_test" PROPERTIES PROCESSORS ${cluster_slots})
   long_test("partition: all faults" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/cli/partition_test.py $<TARGET_FILE:openefs> --all-faults)
+  openefs_cli_test(plain_http_test 600)
+  openefs_cli_test(procedures_test 600)
   openefs_cli_test(quotas_test 600)
   long_test("quotas: 64 writers" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/cli/quota_soak_test.py $<TARGET_FILE:openefs> -v)

@@ -113,7 +113,7 @@ class ImportCase:
             try:
                 said = first.enter("init", "--hosts", str(self.host_count), *(host.subnet for host in self.hosts))
                 for host in self.hosts[1:]:
-                    host.enter("join", re.search(r"cluster join (\S+)", said)[1])
+                    host.enter("join", re.search(r"echo (\S+) \| openefs cluster join", said)[1])
                 first.must("cluster", "bucket", "set", f"s3://cold/{name}", "--endpoint", self.proxy.endpoint, "--read-profile", "readers")
                 yield
                 self.assertEqual(violations.logged_violations(directory, "*/etc/*.log"), [])

@@ -343,7 +343,7 @@ class ThreeHostsTest(Network):
             code, said, _ = admin.run("cluster", "replace-host", dead.address, "--yes")
             return code == 0 and said
         dead.stop(signal.SIGKILL)
-        token = wait_for(replace, "the host is removed").split("openefs cluster join ")[1].split()[0]
+        token = wait_for(replace, "the host is removed").split(" | openefs cluster join ")[0].split()[-1]
         revoked = {line.split()[0] for line in admin.run("cluster", "certificates", "list")[1].splitlines() if "revoked" in line}
         self.assertEqual(revoked, {"metadata/3", "datanode/3", "frontend/3", "control/3"})
         self.assertIn("metadata", self.join(new, token, ZONES[2]))

@@ -78,7 +78,7 @@ class Hosts(unittest.TestCase):
     def init(self, host, *options):
         code, said, errors = host.set_up("init", *host.options(ZONES[0]), *options)
         self.assertEqual(code, 0, errors)
-        found = re.fullmatch(r"openefs cluster join (\S+) --az AZ\n", said)
+        found = re.fullmatch(r"echo (\S+) \| openefs cluster join --az AZ\n", said)
         self.assertTrue(found, said)
         return found[1]
 
@@ -87,7 +87,7 @@ class Hosts(unittest.TestCase):
                               capture_output=True, text=True, check=True).stdout.strip()
 
     def join(self, host, token, zone, *options):
-        code, said, errors = host.set_up("join", token, *host.options(zone), *options)
+        code, said, errors = host.set_up("join", *host.options(zone), *options, typed=token + "\n")
         self.assertEqual(code, 0, errors)
         return said
 
@@ -209,7 +209,7 @@ class JoinTest(Hosts):
         for _ in range(2):
             said = self.succeed(admin, *replace, typed="replace\n")
             self.assertIn("revoked the certificates of metadata/3 datanode/3 frontend/3 control/3", said)
-        token, zone, roles = re.search(r"^openefs cluster join (\S+) --az (\S+) --roles (\S+)$", said, re.M).groups()
+        token, zone, roles = re.search(r"^echo (\S+) \| openefs cluster join --az (\S+) --roles (\S+)$", said, re.M).groups()
         code, _, errors = new.set_up("join", token, *new.options(zone), "--roles", roles)
         self.assertEqual(code, 0, errors)
         self.assertIn("cannot take over the mount targets of az-a", "".join(errors))
@@ -431,6 +431,7 @@ class JoinTest(Hosts):
         self.assert_refused(host.set_up("join", token, *host.options(ZONES[1])), "in az-a already")
         self.assert_refused(host.set_up("init", *host.options(ZONES[0])), "part of a cluster already")
         new = self.hosts[4]
+        self.assert_refused(new.set_up("join", *new.options(ZONES[1])), "standard input has no join token")
         self.assert_refused(new.set_up("join", "nonsense", *new.options(ZONES[1])), "token")
         self.assert_refused(new.set_up("join", token, *new.options(ZONES[1]), "--disk", "/no/such/disk"), "/no/such/disk")
         self.assert_refused(new.set_up("join", token, *new.options(ZONES[1]), "--index-disk", "/no/such/ssd"), "/no/such/ssd")

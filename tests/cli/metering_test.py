@@ -140,7 +140,8 @@ class MeteringTest(Cluster):
         self.say("fs update cold --throughput-mode provisioned --provisioned-mibps 9")
         self.refused("fs update cold --ia-after 7 --provisioned-mibps 4", "TooManyRequests")
         self.assertIn("to IA after 30 d", self.say("fs describe cold"))
-        self.refused("fs update cold --highest-mibps 3 --provisioned-mibps 4", "(changed before that: rates)")
+        self.refused("fs update cold --name warm --highest-mibps 3 --provisioned-mibps 4", "TooManyRequests")
+        self.assertNotRegex(self.say("fs describe cold"), r"\b3(\.0)? MiB/s")
         self.refused("fs create wrong --archive-after 90", "elastic")
         dev.wait(lambda: "wrong" not in self.say("fs list"))
 

@@ -88,8 +88,11 @@ class Quotas(unittest.TestCase):
         second = self.api("GET", fs, "?MaxResults=1&NextToken=" + first["NextToken"])[1]
         self.assertEqual(first["Quotas"] + second.pop("Quotas"), json.loads(self.command("quota", "list", fs, "--json")))
         self.assertEqual(second, {})
-        series = f'openefs_quota_limit_files{{file_system="{fs}",quota="/é x"}} 1'
+        quota = first["Quotas"][0]["QuotaId"]
+        series = f'openefs_quota_limit_files{{file_system="{fs}",quota="{quota}"}} 1'
         dev.wait(lambda: series in self.metrics())
+        self.assertNotIn("é x", self.metrics())
+        self.assertIn("/é x", self.command("quota", "list", fs, "--id", quota))
         self.assertEqual(self.api("DELETE", fs, "?QuotaId=" + first["Quotas"][0]["QuotaId"])[0], 204)
         self.assertEqual(served(client.write, "é x/f".encode(), b""), nfs.OK)
         dev.wait(lambda: series not in self.metrics())

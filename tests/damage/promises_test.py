@@ -472,7 +472,7 @@ class SeveralHosts(Trials):
     def replace_host(self, zone):
         said = self.living()[0].paste(self.await_command(r"openefs cluster replace-host \S+"))
         host = self.add_host()
-        code, _, errors = host.set_up("join", re.search(r"(?m)^openefs cluster join (\S+)", said)[1], *host.options(zone))
+        code, _, errors = host.set_up("join", re.search(r"(?m)^echo (\S+) \| openefs cluster join", said)[1], *host.options(zone))
         self.assertEqual(code, 0, errors)
         self.writers.servers.append((host.address, join_test.NFS_PORT))
 

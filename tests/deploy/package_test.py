@@ -140,8 +140,8 @@ class PackageTest(HostsCase):
         made = first.run("openefs", "cluster", "init", "--az", first.zone, check=False)
         line = self.tell(made, first).strip().splitlines()
         self.assertEqual(len(line), 1, made.stdout)
-        self.assertRegex(line[0], r"^openefs cluster join \S+ --az AZ$")
-        join = line[0].replace("--az AZ", "--az ").split()
+        self.assertRegex(line[0], r"^echo \S+ \| openefs cluster join --az AZ$")
+        join = ["sh", "-c", line[0].replace("--az AZ", '--az "$@"'), "sh"]
         others = self.join_at_once(join, 2)
         status = self.await_whole(first)
         self.assertEqual(sorted(node["az"] for node in status["metadata_nodes"]), ["az-a", "az-b", "az-c"])

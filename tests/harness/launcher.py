@@ -5,6 +5,7 @@ one role with a configuration that the test has written.
 """
 
 import contextlib
+import http.client
 import json
 import os
 import random
@@ -60,12 +61,13 @@ def free_net():
 class Dev:
     """`openefs dev`, and what it prints for a shell."""
 
-    def __init__(self, *options, metrics="", program=None, **variables):
+    def __init__(self, *options, metrics="", program=None, api_host="127.0.0.1", **variables):
         self.program = program or OPENEFS
         self.directory = tempfile.mkdtemp(prefix="openefs-test-")
         self.options = options
         self.metrics = metrics
         self.variables = variables
+        self.api_host = api_host
         self.api_port = free_port()  # which others may know it by
         self.start()
 
@@ -74,7 +76,7 @@ class Dev:
         self.log = open(os.path.join(self.directory, "log"), "a")
         self.process = subprocess.Popen(
             [self.program, "dev", "--data-dir", os.path.join(self.directory, "data"), "--nfs-port", str(self.nfs_port),
-             "--api-listen", f"127.0.0.1:{self.api_port}", "--metrics-listen", self.metrics, *self.options],
+             "--api-listen", f"{self.api_host}:{self.api_port}", "--metrics-listen", self.metrics, *self.options],
             env={**os.environ, **self.variables}, stdout=subprocess.PIPE, stderr=self.log, text=True)
         self.mount_line = self.process.stdout.readline()
         exports = self.process.stdout.readline().split()
@@ -96,6 +98,32 @@ class Dev:
                  "aws_secret_access_key": self.environment["AWS_SECRET_ACCESS_KEY"],
                  "config": botocore.config.Config(retries={"total_max_attempts": 1})}
         return boto3.client(service, **{**given, **changes})
+
+    def request(self, method, path, members=None, key=None, service="elasticfilesystem", url=None, headers=None, **connection):
+        """A signed request, also with members that boto3 does not know. Returns the status and the JSON of the answer."""
+        import botocore.auth
+        import botocore.awsrequest
+        import botocore.credentials
+        key = key or self.environment
+        url = url or self.environment["AWS_ENDPOINT_URL"]
+        request = botocore.awsrequest.AWSRequest(method, url + path, data="" if members is None else json.dumps(members))
+        credentials = botocore.credentials.Credentials(key["AWS_ACCESS_KEY_ID"], key["AWS_SECRET_ACCESS_KEY"])
+        botocore.auth.SigV4Auth(credentials, service, self.environment["AWS_DEFAULT_REGION"]).add_auth(request)
+        scheme, host = url.split("://")
+        connect = http.client.HTTPSConnection if scheme == "https" else http.client.HTTPConnection
+        with contextlib.closing(connect(host, timeout=PATIENCE_S, **connection)) as server:
+            server.request(method, path, request.body, {**dict(request.headers), **(headers or {})})
+            answer = server.getresponse()
+            return answer.status, json.loads(answer.read() or "{}")
+
+    def new_key(self, user, *statements):
+        """With a policy that allows everything, besides these statements."""
+        path = os.path.join(self.directory, user + ".json")
+        with open(path, "w") as file:
+            json.dump({"Statement": [{"Resource": "*", **each} for each in ({"Effect": "Allow", "Action": "*"}, *statements)]}, file)
+        made = self.run("access", "create", user, "--policy", path)
+        assert made.returncode == 0, made.stderr
+        return dict(re.findall(r"(AWS_\w+)=(\S+)", made.stdout))
 
     def run(self, *command):
         return subprocess.run([self.program, *command, "--data-dir", os.path.join(self.directory, "data")],
@@ -151,10 +179,13 @@ class Host:
         return ["--az", zone, "--address", self.address, "--nfs-port", str(NFS_PORT),
                 "--config-dir", self.path("etc"), "--data-dir", self.path("data")]
 
-    def set_up(self, *words):
+    def set_up(self, *words, typed=""):
         """Runs a command and, as it asks for them, the roles. Returns how it ended and what it said."""
         errors = []
-        with subprocess.Popen([self.program, "cluster", *words], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+        with subprocess.Popen([self.program, "cluster", *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              text=True) as process:
+            process.stdin.write(typed)
+            process.stdin.close()
             for line in process.stderr:
                 asked = re.fullmatch(r"  openefs (\w+) --config (\S+)\n", line)
                 if asked:

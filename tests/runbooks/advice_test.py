@@ -43,7 +43,7 @@ class AdviceCase(kit.Case):
         return self.paste(self.host, finding["command"].replace("--help", arguments))
 
     def join(self, host, finding, options):
-        self.paste(host, "openefs cluster join %s %s" % (re.search(r"openefs1\.\S+", finding["said"])[0], options))
+        self.paste(host, "echo %s | openefs cluster join %s" % (re.search(r"openefs1\.\S+", finding["said"])[0], options))
 
     def disk(self, host, path):
         return next(disk for disk in self.status(self.host)["disks"] if (disk["host"], disk["path"]) == (host.address, path))

@@ -159,7 +159,7 @@ class Case(unittest.TestCase):
     def three_hosts(self):
         hosts = [self.boot("disk1") for _ in range(3)]
         subnets = " ".join(f"--subnet {host.zone}={lab.NET}.{host.number}.0/24" for host in hosts)
-        line = re.search("^openefs cluster join .*", self.paste(hosts[0], f"openefs cluster init --az az-a --disk /mnt/disk1 {subnets}"), re.M)[0]
+        line = re.search(r"^echo \S+ \| openefs cluster join .*", self.paste(hosts[0], f"openefs cluster init --az az-a --disk /mnt/disk1 {subnets}"), re.M)[0]
         self.assertIn("replace AZ", self.paste(hosts[1], line, codes=(1,)))
         for host in hosts[1:]:
             self.paste(host, line.removesuffix("AZ") + host.zone + " --disk /mnt/disk1")

@@ -224,7 +224,7 @@ class Recovery(ManualCase):
         self.hosts[2].stop()
         self.await_finding(self.first, "Host .* is down")
         replace, _, confirm = steps(RECOVERY, "A host is lost", names)
-        join = re.search("openefs cluster join .*", self.run_all(self.first, replace))[0]
+        join = re.search(r"echo \S+ \| openefs cluster join .*", self.run_all(self.first, replace))[0]
         self.hosts[2] = self.boot("disk1")
         self.hosts[2].zone = "az-c"
         self.paste(self.hosts[2], join + " --disk /mnt/disk1")

@@ -199,6 +199,24 @@ TEST_CASE("a flood of refusals is limited, counted, and hides no change", "[api]
   CHECK(api.Events("ADMIN").at(0).at("additionalEventData").at("droppedEvents") == 7);
 }
 
+TEST_CASE("the polls of a restricted key are stored once, and counted", "[api][audit]") {
+  AuditedApi api;
+  const auto poll = [&](const std::string& path) {
+    return api.Send("BOB", "GET /2015-02-01/file-systems/" + path + " HTTP/1.1\n").status;
+  };
+  for (int minute = 0; minute < 15; ++minute) {
+    CHECK(poll(api.fs + "/policy") == 403);
+    CHECK(poll(api.fs + "/policy") == 403);
+    api.clock.AdvanceMs(60'000);
+  }
+  CHECK(api.Events("ADMIN").size() == 1);
+  poll(api.fs + "/policy");
+  CHECK(api.Events("ADMIN").at(0).at("additionalEventData").at("droppedEvents") == 29);
+  poll(api.fs + "/backup-policy");
+  poll("fs-00000000/policy");
+  CHECK(api.Events("ADMIN").size() == 4);
+}
+
 TEST_CASE("a full audit queue evicts only its own oldest events", "[api][audit]") {
   metadata::testing::TestGroup group(kSystemGroup);
   const auto put = [&](uint64_t id, char account, pb::AuditEvent::Stage stage) {

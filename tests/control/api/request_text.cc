@@ -23,6 +23,7 @@ HttpRequest ParseRequest(const std::string& text) {
   }
   if (at < text.size()) request.body = text.substr(at + 1);
   request.client = "10.0.0.9";
+  request.secure = true;
   return request;
 }
 

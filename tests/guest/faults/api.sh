@@ -9,7 +9,8 @@ is_short && count=60
 
 export_line=$(cluster exec "$OPENEFS" access create churn --config "$LAB_DIR/cluster/nodes/control-a.yaml") || fault_fail "no access key"
 eval "$export_line"
-cluster exec /usr/bin/python3 "$LAB_SOURCE/tools/churn.py" "$count" http://10.77.{1,2,3}.41:2999 >"$LAB_DIR/churn" 2>&1 &
+cluster exec "$OPENEFS" fs ca --config "$LAB_DIR/cluster/nodes/control-a.yaml" >"$LAB_DIR/api-ca.pem" || fault_fail "no authority"
+AWS_CA_BUNDLE=$LAB_DIR/api-ca.pem cluster exec /usr/bin/python3 "$LAB_SOURCE/tools/churn.py" "$count" https://10.77.{1,2,3}.41:2999 >"$LAB_DIR/churn" 2>&1 &
 churn=$!
 victims=(control-a "$(cluster leader 0)" control-b az-b control-c)
 for ((round = 0; ; round++)); do

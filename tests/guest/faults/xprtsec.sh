@@ -33,8 +33,9 @@ setsid $tlshd -s -c $LAB_DIR/tlshd.conf >/run/tlshd.log 2>&1 &" || fault_fail "n
 
 demand_tls() {
   eval "$(openefs access create xprtsec)"
-  cluster exec /usr/bin/python3 -c 'import boto3, sys
-boto3.client("efs", endpoint_url="http://10.77.1.41:2999", region_name="us-east-1").put_file_system_policy(
+  openefs fs ca >"$LAB_DIR/api-ca.pem"
+  AWS_CA_BUNDLE=$LAB_DIR/api-ca.pem cluster exec /usr/bin/python3 -c 'import boto3, sys
+boto3.client("efs", endpoint_url="https://10.77.1.41:2999", region_name="us-east-1").put_file_system_policy(
     FileSystemId=sys.argv[1], Policy=sys.argv[2])' "${name%%.*}" '{"Statement": [
     {"Effect": "Allow", "Principal": "*", "Action": "elasticfilesystem:Client*"},
     {"Effect": "Deny", "Principal": "*", "Action": "elasticfilesystem:Client*",

@@ -16,9 +16,10 @@ new_user() {  # NAME ACTION...: may do only this
   new_key "$1" --policy "$LAB_DIR/policy"
 }
 leave_it_to_users() {
-  cluster exec python3 -c '
+  openefs fs ca >"$LAB_DIR/api-ca.pem"
+  AWS_CA_BUNDLE=$LAB_DIR/api-ca.pem cluster exec python3 -c '
 import boto3, sys
-boto3.client("efs", endpoint_url="http://10.77.1.41:2999", region_name="us-east-1").put_file_system_policy(
+boto3.client("efs", endpoint_url="https://10.77.1.41:2999", region_name="us-east-1").put_file_system_policy(
     FileSystemId=sys.argv[1], Policy=sys.argv[2])' "$FILE_SYSTEM" \
     "{\"Statement\": {\"Effect\": \"Allow\", \"Principal\": {\"AWS\": \"$account\"}, \"Action\": \"elasticfilesystem:Client*\"}}"
 }

@@ -56,7 +56,7 @@ guest_exec client -t 60 'until [[ -e /run/locked ]]; do sleep 0.1; done' || fail
 # The cluster's first file system, in which the other cases work.
 in_guest "yes '$text' | head -c 3M >\$EXPORT/large-secret && sync" || fail "writing to the first file system"
 kms "kms.decrypt(CiphertextBlob=kms.encrypt(KeyId='$key', Plaintext='$text')['CiphertextBlob'])" | grep -q "$text" || fail "KMS"
-kms "kms.generate_data_key(KeyId='$key', KeySpec='AES_256')" http 2>&1 | grep -q 'must use https' || fail "a data key came in clear"
+kms "kms.generate_data_key(KeyId='$key', KeySpec='AES_256')" http 2>&1 | grep -q 'Use https://' || fail "a data key came in clear"
 # The Raft logs are searched while they still have these entries, and again at the end.
 search_disks
 # Writes of up to 16 KiB go through the Raft log, whose front is cut at the second flush of the store, after 32 MiB (flush_log_bytes).
