@@ -33,7 +33,7 @@ absl::Status CheckClientNetworks(const pb::EfsSettings& settings, const pb::Host
   if (has_hosts) list.emplace(list.begin(), kHostNetworks);
   list.push_back(address.substr(0, address.find('%')));
   return absl::PermissionDeniedError(absl::StrCat(
-      "it is in no client network; to admit it, run `openefs cluster set --client-networks ",
+      "it is in no client network; if it is yours, run `openefs cluster set --client-networks ",
       absl::StrJoin(list, ","), "`"));
 }
 

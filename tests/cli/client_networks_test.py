@@ -113,7 +113,7 @@ class ClientNetworks(unittest.TestCase):
         self.name_networks("hosts")
         self.await_cut_off(goes)
 
-        members, named = self.dev.group(), self.dev.group(*far)
+        members, named = self.dev.group(), self.dev.group(far[0] + "/32", far[1] + "/128")
         self.dev.command("security-group", "members", members, "--set", ",".join(far))
         own, through_members = self.dev.group(*OWN), self.dev.group(UserIdGroupPairs=[{"GroupId": members}])
 

@@ -176,7 +176,7 @@ class JoinTest(Hosts):
         ec2 = boto3.client("ec2", endpoint_url=f"http://{second.address}:2999", region_name="us-east-1",
                            aws_access_key_id=key["AWS_ACCESS_KEY_ID"], aws_secret_access_key=key["AWS_SECRET_ACCESS_KEY"],
                            config=botocore.config.Config(proxies={}))
-        wait_for(lambda: sorted(each["CidrBlock"] for each in ec2.describe_subnets()["Subnets"]) == ranges, "a running API has them")
+        wait_for(lambda: sorted(each["Tags"][0]["Value"] for each in ec2.describe_subnets()["Subnets"]) == ranges, "a running API has them")
         ec2.close()
         control = first.path("etc/control.yaml")  # it names no subnet
         first.roles[control].kill()

@@ -49,7 +49,7 @@ resource "aws_efs_mount_target" "in" {
   subnet_id       = data.aws_subnet.of[each.key].id
   security_groups = [aws_security_group.nfs.id]
   ip_address_type = each.value
-  ipv6_address    = each.key == "az-a" ? cidrhost(data.aws_subnet.of[each.key].ipv6_cidr_block, 100) : null
+  ipv6_address    = each.key == "az-a" ? cidrhost(data.aws_subnet.of[each.key].tags["openefs:mount-target-ipv6-range"], 100) : null
 }
 
 output "targets" {
