@@ -68,13 +68,13 @@ class FifthReleaseOnOneHost(releases_test.FourthReleaseOnOneHost):
         def advice():
             return next((each for each in host.status()["findings"] if "every network can mount" in each["text"]), None)
         connected = [self.enterContext(nfs.mount(mount["address"], NFS_PORT, stranger)) for mount in manifest["mounts"]]
-        self.assertEqual(set(re.findall(r"fs-\w+", advice()["text"])),
-                         {each["FileSystemId"] for each in json.loads(host.admin("fs", "list", "--json"))})
+        old = {each["FileSystemId"] for each in json.loads(host.admin("fs", "list", "--json"))}
+        self.assertEqual(set(re.findall(r"fs-\w+", advice()["text"])), old)
         new = json.loads(host.admin("fs", "create", "new", "--json"))["MountTargets"][0]["IpAddress"]
         self.enterContext(nfs.mount(new, NFS_PORT))
         self.assertFalse(reaches(lambda: self.enterContext(nfs.Client(new, NFS_PORT, stranger))))
         self.assertTrue(all(reaches(lambda: client) for client in connected))
-        for _ in connected:
+        for _ in old:
             host.admin(*advice()["command"].split()[1:])
         self.assertIsNone(advice())
         for client in connected:

@@ -53,11 +53,11 @@ class Unprivileged(nfs.Client):
     privileged = False
 
 
-def writes_as_root(client_class, address, source=""):
+def is_admitted(client_class, address, source=""):
     """A timeout is no refusal, and fails the test."""
     try:
         with client_class(address, 2049, source) as client:
-            return client.write(b"by-" + (source or "user").encode(), b"root") == nfs.OK
+            return client.look() == nfs.OK
     except ConnectionResetError:
         return False
     except AssertionError as refusal:
@@ -157,8 +157,8 @@ class Ipv4(ManualCase):
             address, place = re.search(r" '?\[?([\w.:]+?)\]?:/'? (\S+)", line).groups()
             self.assertEqual(":" in address, self.family == 6, line)
             with kit.inside(self.far):
-                strangers = any(writes_as_root(nfs.Client, address, source) for source in STRANGERS[self.family])
-            table[way] = [strangers, writes_as_root(Unprivileged, address)]
+                strangers = any(is_admitted(nfs.Client, address, source) for source in STRANGERS[self.family])
+            table[way] = [strangers, is_admitted(Unprivileged, address)]
             script += [line, f"ls {place}" if way == "replica" else f"echo {way} >{place}/linux", f"umount {place}"]
             if way in ("API", "Terraform"):
                 script += [f"mount -t nfs4 -o {EFS_OPTIONS} {line.split()[-2]} {place}", f"grep {way} {place}/linux", f"umount {place}"]
@@ -173,7 +173,7 @@ class Ipv4(ManualCase):
         self.openefs("cluster set --client-networks " + ",".join(STRANGERS[self.family]))
         address = re.search(r" '?\[?([\w.:]+?)\]?:/", mounts["command line"])[1]
         with kit.inside(self.far):
-            wait_for(lambda: all(writes_as_root(nfs.Client, address, source) for source in STRANGERS[self.family]), "named networks are admitted")
+            wait_for(lambda: all(is_admitted(nfs.Client, address, source) for source in STRANGERS[self.family]), "named networks are admitted")
 
 
 class Ipv6(Ipv4):

@@ -38,9 +38,10 @@ std::vector<std::string> VpcRanges::OfVpc(IpFamily family) const {
 
 std::string VpcRanges::OfSubnet(const std::string& zone, const std::string& pool) const {
   const std::vector<std::string> of_vpc = OfVpc(FamilyOf(pool));
-  std::vector<std::string> around;  // the hosts' networks lie within the VPC's
+  std::vector<std::string> around;
   std::vector<std::string> of_zone;
   for (const pb::HostNetworks::Network& each : hosts_.networks()) {
+    if (!metadata::AnyContains(of_vpc, each.cidr())) continue;
     if (metadata::AnyContains({each.cidr()}, pool)) around.push_back(each.cidr());
     if (each.zone() == zone && FamilyOf(each.cidr()) == FamilyOf(pool))
       of_zone.push_back(each.cidr());
