@@ -38,6 +38,7 @@
 #include "server/nfs4/lock_notifier.h"
 #include "server/nfs4/nfs_program.h"
 #include "server/nfs4/recaller.h"
+#include "server/nfs4/rights_recaller.h"
 #include "server/nfs4/services.h"
 #include "server/probe/nfs_probe.h"
 #include "server/rpc/server.h"
@@ -89,6 +90,7 @@ class FrontEndImpl final : public FrontEnd {
     certificates_ = nullptr;
     lease_keeper_ = nullptr;
     recaller_ = nullptr;
+    rights_recaller_ = nullptr;
     cache_tender_ = nullptr;
     probe_ = nullptr;
     watcher_ = nullptr;
@@ -107,6 +109,7 @@ class FrontEndImpl final : public FrontEnd {
     lease_keeper_ = std::make_unique<LeaseKeeper>(services(), io_);
     if (options_.read_delegations) {
       recaller_ = std::make_unique<Recaller>(services(), io_);
+      rights_recaller_ = std::make_unique<RightsRecaller>(services(), exports(), io_);
       lock_notifier_ = std::make_unique<LockNotifier>(services(), io_);
       services()->UseLockNotifier(lock_notifier_.get());
     }
@@ -144,6 +147,7 @@ class FrontEndImpl final : public FrontEnd {
     stop_->Stop();
     if (lease_keeper_ != nullptr) lease_keeper_->Stop();
     if (recaller_ != nullptr) recaller_->Stop();
+    if (rights_recaller_ != nullptr) rights_recaller_->Stop();
     if (lock_notifier_ != nullptr) lock_notifier_->Stop();
     if (probe_ != nullptr) probe_->Stop();
     server_->Stop(options_.stop_grace_ms);
@@ -388,9 +392,10 @@ class FrontEndImpl final : public FrontEnd {
   std::unique_ptr<NfsProgram> program_;
   std::unique_ptr<TunnelProgram> tunnel_program_;
   std::unique_ptr<LeaseKeeper> lease_keeper_;
-  std::unique_ptr<Recaller> recaller_;           // null: clients get no delegations
-  std::unique_ptr<LockNotifier> lock_notifier_;  // null: clients have no back channels
-  std::unique_ptr<CacheTender> cache_tender_;    // null: it takes no leases
+  std::unique_ptr<Recaller> recaller_;               // null: clients get no delegations
+  std::unique_ptr<RightsRecaller> rights_recaller_;  // likewise
+  std::unique_ptr<LockNotifier> lock_notifier_;      // null: clients have no back channels
+  std::unique_ptr<CacheTender> cache_tender_;        // null: it takes no leases
   std::unique_ptr<NfsProbe> probe_;
   std::unique_ptr<AddressCertificates> certificates_;
   std::unique_ptr<rpc::TcpServer> server_;
