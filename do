@@ -161,6 +161,7 @@ long_part() {  # PART [CTEST_ARGUMENT...]
   [[ " packages debian13 rocksdb arm64 " != *" $part "* ]] || install_missing debootstrap file
   [[ " damage promises " != *" $part "* ]] || install_missing btrfs-progs e2fsprogs
   [[ $part != runbooks ]] || install_missing dbus fpart rclone
+  [[ $part != guests ]] || install_missing acl nfs-kernel-server
   [[ $part != s3 ]] || install_missing ceph-mon ceph-osd radosgw
   case $part in
     benches) build release benches ;;

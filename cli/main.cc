@@ -277,6 +277,7 @@ int main(int argc, char** argv) {
   AddReplicationCommands(app, &exit_code);
   AddQuotaCommands(app, &exit_code);
   AddUserGroupsCommands(app, &exit_code);
+  AddImportCommands(app, &exit_code);
   AddNoticesCommands(app, &exit_code);
   AddKubernetesCommands(app, &exit_code);
   AddExamples(app);

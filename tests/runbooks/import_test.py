@@ -52,9 +52,12 @@ class ImportCase(ManualCase):
 
 
 class FromAnotherServer(ImportCase):
+    program = os.path.abspath(sys.argv[2])
+
     def test_fpsync_and_then_rsync(self):
         old, new = self.start("old", "new")
-        first, second, compare = blocks(PAGE, "From another server")
+        first, second, set_modes, compare, check_modes = blocks(PAGE, "From another server", {"openefs ": self.program + " "})
+        set_modes, check_modes = (command + " --assume-no-acls" for command in (set_modes, check_modes))
         parallel, = blocks(PAGE, "In parallel", {"/var/tmp": "/run"})
         self.paste(self.host, "openefs fs update new --root-squash")
         refused = self.on_client(old, new, "mkdir -m 777 /mnt/old/owned; touch /mnt/old/owned/file; chown 7 /mnt/old/owned/file",
@@ -66,10 +69,11 @@ class FromAnotherServer(ImportCase):
         said = self.on_client(
             old, new, "set +x", FILL, parallel, "set -x",
             "test $(find /mnt/new/home -type f | wc -l) = 2101", "test $(stat -c %h /mnt/new/large) = 1", "test ! -e /mnt/new/.snapshots",
-            "rm /mnt/old/home/1001/7; echo changed >/mnt/old/home/1002/7", "umount /mnt/old", old, second, "umount /mnt/new", new,
-            compare + " >/run/differences", "cat /run/differences; test ! -s /run/differences",
+            'test -z "$(find /mnt/new -mindepth 1 ! -type l -perm /077)"',
+            "rm /mnt/old/home/1001/7; echo changed >/mnt/old/home/1002/7", "umount /mnt/old", old, second, set_modes, "umount /mnt/new", new,
+            check_modes, compare + " >/run/differences", "cat /run/differences; test ! -s /run/differences",
             LIST, "list /mnt/old >/run/old; list /mnt/new | diff /run/old -", "test $(du -k /mnt/new/sparse | cut -f1) -lt 1024",
-            "rm -r /mnt/new/home/1003 /mnt/new/large", first, "list /mnt/new | diff /run/old -")
+            "rm -r /mnt/new/home/1003 /mnt/new/large", first, set_modes, "list /mnt/new | diff /run/old -")
         self.assertIn("Fpsync completed without error", said)
         self.assertGreater(int(re.search(r"Parts done: (\d+)/\1 ", said)[1]), 1)
 
@@ -106,16 +110,16 @@ class FromS3(ImportCase):
         server = self.fill_bucket()
         config = re.search("```ini\n(.*?)```", sections(PAGE)["From S3"], re.S)[1]
         (self.scratch / "rclone.conf").write_text(config.replace("https://s3.example.com", server.endpoint))
-        copy, give, check = blocks(PAGE, "From S3")
+        private, copy, give, check = blocks(PAGE, "From S3")
         advice = sections(PAGE)["From S3"].split("| Symptom |")[1]
         exclude, trust = (re.search(f"({flag} .*?)`", advice)[1].replace("FILE", server.certificate) for flag in ("--exclude", "--ca-cert"))
         once = "--retries 1 --low-level-retries 1"
         said = self.on_client(
-            new, f"cd {self.scratch}", "export AWS_ACCESS_KEY_ID=reader AWS_SECRET_ACCESS_KEY=secret AWS_EC2_METADATA_DISABLED=true",
+            new, private, f"cd {self.scratch}", "export AWS_ACCESS_KEY_ID=reader AWS_SECRET_ACCESS_KEY=secret AWS_EC2_METADATA_DISABLED=true",
             f"if {copy} {once}; then exit 1; fi", f"if {copy} {once} {trust}; then exit 1; fi",
             "rm /mnt/new/photos/2026/1/1.jpg; truncate -s 5 /mnt/new/photos/film*",
             f"{copy} {trust} {exclude}", give, "umount /mnt/new", new, f"{check} {trust} {exclude}",
-            "diff -r -x .snapshot expected /mnt/new/photos", 'test -z "$(find /mnt/new/photos ! -uid 1001)"')
+            "diff -r -x .snapshot expected /mnt/new/photos", 'test -z "$(find /mnt/new/photos ! -uid 1001 -o -perm /077)"')
         for symptom in re.findall(r"^\| `(.*?)`", advice, re.M):
             self.assertIn(symptom, said)
         self.assertIn("101 matching files", said)
