@@ -1,32 +1,34 @@
-// Who is in which groups, from the output of `getent passwd` and `getent group`.
+// Who is in which groups, and what the source of that knowledge leaves open.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "absl/status/statusor.h"
-
 namespace openefs::cli {
-
-struct NamedText {
-  std::string name;  // for errors
-  std::string text;
-};
 
 // By uid. The gids ascend.
 using GroupsOfUsers = std::map<uint32_t, std::vector<uint32_t>>;
 
+// Whatever is in doubt grants nothing, and is a gap. So a fault that concerns one user or group
+// does not stop the removal of other memberships.
 struct Memberships {
-  GroupsOfUsers users;  // all but root, with the groups that `id -G` would print
-  // Names that would need the table, but are missing from passwd.
-  std::vector<std::string> unknown_names;
-  // Where entries begin with #. They do not count, but a directory service may have such names.
-  std::vector<std::string> commented_out;
+  GroupsOfUsers users;                // all but root, with the groups that `id -G` would print
+  std::set<uint32_t> unanswered;      // users about whom the directory service could not be asked
+  std::vector<std::string> gaps;      // each a clause; any makes the upload fail in the end
+  std::vector<std::string> warnings;  // likewise, but perhaps nothing is wrong
 };
 
-// INVALID_ARGUMENT names the line that is malformed, or that exceeds a limit of the table.
-absl::StatusOr<Memberships> ParseMemberships(const NamedText& passwd, const NamedText& group);
+// For a message: in quotes, and cut short.
+std::string QuotedName(const std::string& text);
+
+// Sorts each user's gids and removes repeats. Removes root.
+void Normalize(GroupsOfUsers& users);
+
+// The table that is to replace `stored`: the users in more groups than a request carries, as far as
+// the table's limits allow. Adds a gap for what exceeds them.
+GroupsOfUsers TableOf(const GroupsOfUsers& stored, Memberships& read);
 
 }  // namespace openefs::cli

@@ -1,16 +1,21 @@
 // `openefs user-groups set`: uploads the groups of users who are in more than NFS requests carry.
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <boost/json/value_from.hpp>
 #include <boost/json/value_to.hpp>
 #include <iterator>
 #include <memory>
+#include <optional>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
-#include "cli/user_groups/memberships.h"
+#include "cli/user_groups/getent_lists.h"
+#include "cli/user_groups/host_memberships.h"
 #include "common/assign_or_return.h"
 #include "common/files.h"
 #include "common/return_if_error.h"
@@ -25,8 +30,12 @@ namespace {
 constexpr size_t kMaxGetentBytes = size_t{256} << 20;
 // In a smaller table, one or two users who leave would stop every later upload.
 constexpr size_t kMinGuardedUsers = 5;
+// Of each kind. A directory service that is down gives one for every user.
+constexpr size_t kMostPrintedRemarks = 10;
 
 struct SetUserGroupsOptions : EfsOptions {
+  std::vector<std::string> users;
+  std::string users_from;
   std::string passwd;
   std::string group;
   bool force = false;
@@ -38,7 +47,7 @@ struct UserChange {
   int64_t growth = 0;          // in memberships
 };
 
-absl::StatusOr<NamedText> ReadGetentOutput(const char* flag, const std::string& path) {
+absl::StatusOr<NamedText> ReadListOfUsers(const char* flag, const std::string& path) {
   const std::string name = absl::StrCat(flag, " ", path);
   absl::StatusOr<std::string> text = ReadSmallFile(path, kMaxGetentBytes);
   if (text.ok()) text = DecodeText(*text);
@@ -59,28 +68,27 @@ absl::StatusOr<GroupsOfUsers> ReadUploadedGroups(EfsCalls& calls) {
   return stored;
 }
 
-// A directory service that fails may answer in part, and `getent` then still succeeds.
+// A directory service that fails may answer in part, and `getent` then still succeeds. One user's
+// many groups must not be enough to stop an upload, so users also count alike.
 absl::Status RefuseLargeLoss(const GroupsOfUsers& stored, const GroupsOfUsers& users) {
   if (stored.size() < kMinGuardedUsers) return absl::OkStatus();
   size_t total = 0;
   size_t kept = 0;
+  double kept_users = 0;
   for (const auto& [uid, gids] : stored) {
     total += gids.size();
     const auto user = users.find(uid);
     if (user == users.end()) continue;
-    kept += std::ranges::count_if(
+    const size_t count = std::ranges::count_if(
         gids, [&](uint32_t gid) { return std::ranges::binary_search(user->second, gid); });
+    kept += count;
+    kept_users += static_cast<double>(count) / static_cast<double>(gids.size());
   }
-  if (2 * kept >= total) return absl::OkStatus();
+  if (2 * kept >= total || 2 * kept_users >= static_cast<double>(stored.size()))
+    return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("this would remove ", total - kept, " of ", total,
                    " memberships, so the lists may be incomplete. If they are right, add --force"));
-}
-
-GroupsOfUsers UsersOfTable(GroupsOfUsers users) {
-  std::erase_if(users, [](const auto& user) { return user.second.size() <= kMaxGroups; });
-  for (auto& [uid, gids] : users) std::erase(gids, 0);
-  return users;
 }
 
 // Removals come first and new users last, so that the table stays within its limits on the way.
@@ -101,10 +109,11 @@ std::vector<UserChange> ChangesOfUsers(const GroupsOfUsers& stored, const Groups
   return changes;
 }
 
-absl::Status SendUserChanges(EfsCalls& calls, const std::vector<UserChange>& changes) {
+absl::Status SendUserChanges(EfsCalls& calls, const std::vector<UserChange>& changes,
+                             bool ends_upload) {
   for (size_t sent = 0;;) {
     const size_t end = std::min<size_t>(sent + kMaxUsersPerUpdate, changes.size());
-    boost::json::object request = {{"EndsUpload", end == changes.size()}};
+    boost::json::object request = {{"EndsUpload", ends_upload && end == changes.size()}};
     boost::json::array& users = request["Users"].emplace_array();
     for (size_t i = sent; i < end; ++i) {
       const std::vector<uint32_t>& gids = changes[i].gids;
@@ -122,39 +131,80 @@ absl::Status SendUserChanges(EfsCalls& calls, const std::vector<UserChange>& cha
   }
 }
 
-absl::Status RunUserGroupsSet(EfsCalls& calls, const SetUserGroupsOptions& options) {
-  OPENEFS_ASSIGN_OR_RETURN(const NamedText passwd, ReadGetentOutput("--passwd", options.passwd));
-  OPENEFS_ASSIGN_OR_RETURN(const NamedText group, ReadGetentOutput("--group", options.group));
-  OPENEFS_ASSIGN_OR_RETURN(const Memberships read, ParseMemberships(passwd, group));
-  if (!read.unknown_names.empty()) {
-    PrintNotice(absl::StrCat("warning: --passwd lacks ",
-                             control::Counted(read.unknown_names.size(), "user"),
-                             " with many groups, such as ", read.unknown_names.front(),
-                             ". Does the directory service list all users?"));
+absl::StatusOr<Memberships> ReadFromLists(const SetUserGroupsOptions& options) {
+  OPENEFS_ASSIGN_OR_RETURN(const NamedText passwd, ReadListOfUsers("--passwd", options.passwd));
+  OPENEFS_ASSIGN_OR_RETURN(const NamedText group, ReadListOfUsers("--group", options.group));
+  OPENEFS_ASSIGN_OR_RETURN(Memberships read, ParseMemberships(passwd, group));
+  if (const std::optional<std::string> service = UnlistedDirectoryService(read.users)) {
+    read.warnings.push_back(absl::StrCat("--passwd has no user of this host's directory service (",
+                                         *service, "); --users needs no list of them"));
   }
-  if (!read.commented_out.empty()) {
-    PrintNotice(absl::StrCat("warning: ", read.commented_out.front(),
-                             ": an entry that begins with # is a comment, and does not count"));
+  return read;
+}
+
+absl::StatusOr<Memberships> ReadFromHost(const SetUserGroupsOptions& options,
+                                         const GroupsOfUsers& stored) {
+  std::vector<std::string> selectors = options.users;
+  if (!options.users_from.empty()) {
+    OPENEFS_ASSIGN_OR_RETURN(const NamedText file,
+                             ReadListOfUsers("--users-from", options.users_from));
+    for (absl::string_view line : absl::StrSplit(file.text, '\n', absl::SkipWhitespace())) {
+      line = absl::StripAsciiWhitespace(line);
+      if (line[0] != '#') selectors.emplace_back(line);
+    }
+    if (selectors.size() == options.users.size()) {
+      return absl::InvalidArgumentError(file.name + " has no entries");
+    }
   }
-  OPENEFS_ASSIGN_OR_RETURN(const GroupsOfUsers stored, ReadUploadedGroups(calls));
-  if (!options.force) OPENEFS_RETURN_IF_ERROR(RefuseLargeLoss(stored, read.users));
-  const GroupsOfUsers table = UsersOfTable(read.users);
-  const std::vector<UserChange> changes = ChangesOfUsers(stored, table);
-  OPENEFS_RETURN_IF_ERROR(SendUserChanges(calls, changes));
+  return LookUpMemberships(selectors, stored);
+}
+
+void PrintRemarks(const char* kind, const std::vector<std::string>& remarks) {
+  const size_t shown = std::min(remarks.size(), kMostPrintedRemarks);
+  for (size_t i = 0; i < shown; ++i) PrintNotice(absl::StrCat(kind, ": ", remarks[i]));
+  if (shown == remarks.size()) return;
+  PrintNotice(absl::StrCat(kind, ": and ", remarks.size() - shown, " more"));
+}
+
+void PrintUpload(bool json, size_t users, const std::vector<UserChange>& changes,
+                 const std::vector<std::string>& gaps) {
   const int64_t removed = std::ranges::count(changes, INT64_MIN, &UserChange::growth);
   const int64_t added = std::ranges::count(changes, INT64_MAX, &UserChange::growth);
   const int64_t changed = std::ssize(changes) - added - removed;
-  if (options.json) {
-    PrintJson({{"NumberOfUsers", table.size()},
-               {"Added", added},
-               {"Changed", changed},
-               {"Removed", removed}});
-  } else {
-    SafePrintf("%s\n", absl::StrCat(control::Counted(table.size(), "user"), " in more than ",
-                                    kMaxGroups, " groups: ", added, " added, ", changed,
-                                    " changed, ", removed, " removed"));
+  if (!json) {
+    SafePrintf("%s\n", absl::StrCat(control::Counted(users, "user"), " in more than ", kMaxGroups,
+                                    " groups: ", added, " added, ", changed, " changed, ", removed,
+                                    " removed"));
+    return;
   }
-  return absl::OkStatus();
+  boost::json::object upload = {
+      {"NumberOfUsers", users}, {"Added", added}, {"Changed", changed}, {"Removed", removed}};
+  if (!gaps.empty()) upload["Gaps"] = boost::json::value_from(gaps);
+  PrintJson(upload);
+}
+
+absl::Status RunUserGroupsSet(EfsCalls& calls, const SetUserGroupsOptions& options,
+                              bool has_lists) {
+  OPENEFS_ASSIGN_OR_RETURN(const GroupsOfUsers stored, ReadUploadedGroups(calls));
+  OPENEFS_ASSIGN_OR_RETURN(Memberships read,
+                           has_lists ? ReadFromLists(options) : ReadFromHost(options, stored));
+  const GroupsOfUsers table = TableOf(stored, read);
+  if (has_lists && table.empty() && stored.empty() && !options.force) {
+    read.gaps.push_back(absl::StrCat(
+        "the lists have no user in more than ", kMaxGroups, " groups. `getent` may leave out a ",
+        "directory's users or members; without --passwd and --group, each user is looked up"));
+  }
+  PrintRemarks("warning", read.warnings);
+  PrintRemarks("incomplete", read.gaps);
+  if (!options.force) OPENEFS_RETURN_IF_ERROR(RefuseLargeLoss(stored, read.users));
+  const std::vector<UserChange> changes = ChangesOfUsers(stored, table);
+  // Status says when the last upload is long ago. One that kept a user unchecked does not count.
+  const bool is_current =
+      std::ranges::none_of(read.unanswered, [&](uint32_t uid) { return stored.contains(uid); });
+  OPENEFS_RETURN_IF_ERROR(SendUserChanges(calls, changes, is_current));
+  PrintUpload(options.json, table.size(), changes, read.gaps);
+  if (read.gaps.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError("the upload is incomplete; all else in it is in force");
 }
 
 }  // namespace
@@ -162,17 +212,30 @@ absl::Status RunUserGroupsSet(EfsCalls& calls, const SetUserGroupsOptions& optio
 void AddUserGroupsSetCommand(CLI::App& user_groups, int* exit_code) {
   auto options = std::make_shared<SetUserGroupsOptions>();
   CLI::App* command = user_groups.add_subcommand(
-      "set", "Upload all users and groups; `fs update --user-groups on` puts them to use");
-  command->add_option("--passwd", options->passwd, "File with the output of `getent passwd`")
-      ->required();
-  command->add_option("--group", options->group, "File with the output of `getent group`")
-      ->required();
-  command->add_flag("--force", options->force, "Also if over half of the memberships are removed");
+      "set",
+      "Upload the groups of this host's users; `fs update --user-groups on` puts them to use");
+  CLI::Option* users =
+      command
+          ->add_option(
+              "--users", options->users,
+              "Whom to look up beside the table's users: names, uids, FIRST-LAST or @GROUP")
+          ->delimiter(',');
+  CLI::Option* users_from =
+      command->add_option("--users-from", options->users_from, "File with one of those per line");
+  CLI::Option* passwd = command->add_option("--passwd", options->passwd,
+                                            "Look nobody up: file in the form of `getent passwd`");
+  CLI::Option* group =
+      command->add_option("--group", options->group, "File in the form of `getent group`");
+  passwd->needs(group)->excludes(users)->excludes(users_from);
+  group->needs(passwd);
+  command->add_flag("--force", options->force,
+                    "Also if over half of the memberships are removed, or the lists give none");
   AddEfsOptions(*command, options.get());
   AddAccountOption(*command, options.get());
-  command->callback([options, exit_code] {
-    *exit_code =
-        RunEfsCommand(*options, [&](EfsCalls& calls) { return RunUserGroupsSet(calls, *options); });
+  command->callback([options, passwd, exit_code] {
+    *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) {
+      return RunUserGroupsSet(calls, *options, passwd->count() > 0);
+    });
   });
 }
 

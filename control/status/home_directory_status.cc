@@ -92,9 +92,8 @@ void HealthChecks::CheckHomeDirectories() {
     Advise(absl::StrCat("The user groups of account ", account, " were last uploaded ",
                         Counted(age_ms / kFreshUploadMs, "day"),
                         " ago, so users keep groups that they have left since."),
-           {"openefs user-groups set --passwd <(getent passwd) --group <(getent group)" +
-                AccountOptionOf(account),
-            "on a host that knows all users; also check the timer that should run it"},
+           {"openefs user-groups set" + AccountOptionOf(account),
+            "with your usual options, on a host that knows all users; also check its timer"},
            "user-groups/" + account);
   }
   for (const auto& [id, gap] : seen_.homes.quota_gaps) {

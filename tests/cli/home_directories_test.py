@@ -5,8 +5,10 @@ usage: home_directories_test.py OPENEFS_BINARY
 """
 
 import json
+import os
 import pathlib
 import re
+import subprocess
 import unittest
 
 import launcher
@@ -125,7 +127,7 @@ class UserGroups(Case):
         self.assertEqual(status_of(client.become(ANN).read, file), OK)
 
     def test_ordinary_files_work(self):
-        passwd = "\ufeff# people\r\n" + PASSWD.replace("\n", "\r\n") + "ann:x:7:7::/:\n\nalias:x:1002:3000::/:\nDOM\\é x:*:5:5::/:\n+::::::"
+        passwd = "\ufeff# people\r\n" + PASSWD.replace("\n", "\r\n") + "ann:x:1001:2000::/:\n\nalias:x:1002:3000::/:\nDOM\\é x:*:5:5::/:\n+::::::"
         group = groups(SENT, "ann, bob,,DOM\\é x,stranger") + "empty:x:9:\nlatin-1:x:2016:ann\nagain:x:2016:ann,alias"
         done = self.dev.run(*self.upload(group.encode().replace(b"latin", b"\xe4"), passwd=passwd))
         self.assertEqual(done.stdout, "3 users in more than 16 groups: 1 added, 1 changed, 0 removed\n", done.stderr)
@@ -142,20 +144,79 @@ class UserGroups(Case):
         self.assertEqual(list(self.table()), [ANN, BOB, *range(5000, 5250)])
         self.command("fsck")
 
-    def test_bad_tables_change_nothing(self):
+    def test_bad_lists_change_nothing(self):
         before, good = self.table(), groups([*SENT, SECRET])
-        crowd = "".join(f"u{uid}:x:{uid}:1::/:\n" for uid in range(1, 100_002))
-        for why, group, passwd in (
-                ("group, line 18: expected name:password:gid:members", good + "cut:x", PASSWD),
-                ("group, line 18: 'staff' is not a numeric gid", good + "g:x:staff:", PASSWD),
-                ("passwd, line 4: '4294967296' is not a numeric uid", good, PASSWD + "big:x:4294967296:1::/:"),
-                ("passwd, line 1: expected name:password:uid", PASSWD, good),
-                ("group has no entries", "", PASSWD),
-                ("group, line 1025: user 'ann' is in more than 1024 groups", groups(range(2000, 3030)), PASSWD),
-                ("group, line 16: the table is full", groups(SENT, ",".join(re.findall(r"u\d+", crowd))), crowd)):
+        for why, group, passwd in (("passwd, line 1: expected name:password:uid", PASSWD, good),
+                                   ("group, line 1: expected name:password:gid:members", PASSWD, PASSWD),
+                                   ("group has no entries", "", PASSWD)):
             self.assert_refused(why, *self.upload(group, passwd=passwd))
         self.assert_refused("--passwd: no file /dev/fd/63; sudo", "user-groups", "set", "--passwd", "/dev/fd/63", "--group", "/etc/group")
         self.assertEqual(self.table(), before)
+
+    def test_an_odd_line_keeps_no_membership_in_force(self):
+        without_ann = groups(SENT) + groups([PROJECT], "bob")
+        for gap, group, passwd in (
+                ("group, line 18: expected name:password:gid:members", "cut:x", ""),
+                ("group, line 18: expected name:password:gid:members", f"a:b:{SECRET}:{SECRET}:ann", ""),
+                ("group, line 18: 'staff' is not a numeric gid", "g:x:staff:", ""),
+                ("group, line 18: '' is not a numeric gid", "-ops:*::ann", ""),
+                ("passwd, line 4: '4294967296' is not a numeric uid", "", "big:x:4294967296:1::/:"),
+                ("passwd, line 4: '-2' is not a numeric uid", "", "nobody:*:-2:-2::/:"),
+                (None, "tty:x:5\n:x:6:", "cy:x:7:7:Cy: room 3:/:")):
+            with self.subTest(group + passwd):
+                self.setUp()
+                done = self.dev.run(*self.upload(without_ann + group, passwd=PASSWD + passwd))
+                self.assertEqual(self.table(), {BOB: [*SENT, PROJECT]})
+                self.assertEqual(done.returncode, 1 if gap else 0)
+                self.assertRegex(done.stderr, f"^incomplete: .*{gap}; the line does not count" if gap else "^$")
+
+    def test_one_user_with_too_many_groups_or_a_bad_line_stops_nothing(self):
+        others = "".join(f"u{uid}:x:{uid}:2000::/:\n" for uid in range(1, 5))
+        group = groups([*SENT, PROJECT], "u1,u2,u3,u4") + groups(range(2000, 3030), "bob")
+        done = self.dev.run(*self.upload(group, "--json", passwd=PASSWD + others))
+        self.assertEqual(json.loads(done.stdout)["Gaps"], [f"user {BOB} is in 1030 groups, and gets only the 1024 with the lowest gids"])
+        self.assertEqual(self.table(), {**{uid: [*SENT, PROJECT] for uid in range(1, 5)}, BOB: list(range(2000, 3024))})
+        self.assert_refused("passwd, line 3: ", *self.upload(group.replace(",u4", "", 1), passwd=PASSWD.replace(str(BOB), "?") + others))
+        self.assertEqual(list(self.table()), [1, 2, 3, 4])
+
+    def test_a_namesake_gets_no_groups(self):
+        words = self.upload(groups([*SENT, PROJECT]), passwd="ann:x:7:7::/:\n" + PASSWD)
+        self.assert_refused(rf"the name 'ann' has several uids \(7, {ANN}\)", *words)
+        self.assertEqual(list(self.table()), [BOB])
+
+    def test_lists_without_a_directorys_users_or_members_are_no_success(self):
+        self.command(*self.upload(groups(SENT[:5])))
+        self.assert_refused("the lists have no user in more than 16", *self.upload(groups([*SENT, PROJECT], "")))
+        self.assert_refused("the lists have no user in more than 16", *self.upload("root:x:0:", passwd="root:x:0:0::/:"))
+
+    def on_host(self, group, *options, services="files", passwd=PASSWD):
+        """Uploads from a host that has these users and groups."""
+        files = {"passwd": passwd, "group": group, "nsswitch.conf": f"passwd: {services}\ngroup: {services}\n"}
+        for name, content in files.items():
+            pathlib.Path(self.dev.directory, name).write_text(content)
+        script = "".join(f"mount --bind {name} /etc/{name} && " for name in files) + 'exec "$@"'
+        return subprocess.run(["unshare", "-m" if os.geteuid() == 0 else "-Urm", "sh", "-c", script, "sh", self.dev.program, "user-groups",
+                               "set", "--data-dir", "data", *options], cwd=self.dev.directory, capture_output=True, text=True, timeout=60)
+
+    def test_the_shortest_command_looks_users_up(self):
+        done = self.on_host(groups(SENT) + groups([SECRET], "bob") + "cut:x\n")
+        self.assertEqual((done.returncode, done.stderr, self.table()), (0, "", {BOB: [*SENT, SECRET]}))
+        done = self.on_host(groups(SENT), services="files [NOTFOUND=return] ldap")
+        self.assertRegex(done.stderr, r"^incomplete: the directory service \(ldap\) lists no users")
+        self.assertEqual((done.returncode, self.table()), (1, {}))
+
+    def test_named_users(self):
+        pathlib.Path(self.dev.directory, "users").write_bytes(b"\xef\xbb\xbf# staff\r\n\r\n ann \r\n")
+        group = groups([*SENT, PROJECT]) + "staff:x:0:ann\nnone:x:9:\n"
+        for options in "--users ann", f"--users {ANN}", f"--users 5-{ANN}", "--users @staff", "--users-from users":
+            with self.subTest(options):
+                self.command(*self.upload(groups(SENT), "--force"))
+                done = self.on_host(group, *options.split())
+                self.assertEqual((done.returncode, done.stderr, self.table()), (0, "", {ANN: [*SENT, PROJECT]}))
+        done = self.on_host(groups(SENT) + groups([PROJECT], "bob") + "none:x:9:\n", "--users", "bob,cy,7-9,@none,@gone")
+        self.assertRegex(done.stderr, "no user 'cy'\n.*no user from 7 to 9\n.*'none' lists no members.*\n.*'gone': not found\n")
+        self.assertEqual((done.returncode, list(self.table())), (1, [BOB]), "ann was not named, but is looked up")
+        self.assertIn("a range must ascend", self.on_host(group, "--users", "9-7").stderr)
 
     def test_a_large_loss_needs_force_unless_the_table_is_small(self):
         self.command(*self.upload(groups(SENT[:5])))

@@ -5,13 +5,12 @@
 need_guest client 0 || exit
 fail() { echo "  FAILED: $*"; exit 1; }
 page=$LAB_SOURCE/../../docs/users/home-directories.md people=$LAB_DIR/people
-openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/control-a.yaml"; }
+openefs() { cluster exec unshare --mount sh -c "$with_people"' && exec "$@"' sh "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/control-a.yaml"; }
 
 mkdir -p "$people"
 printf '%s\n' root:x:0:0::/:/bin/sh ann:x:1001:1001::/:/bin/sh bob:x:1002:1002::/:/bin/sh >"$people/passwd"
 { printf '%s\n' root:x:0: ann:x:1001: bob:x:1002:; for n in {1..20}; do echo "project$n:x:$((2000 + n)):ann"; done; } >"$people/group"
 with_people="mount --bind $people/passwd /etc/passwd && mount --bind $people/group /etc/group"
-getent() { unshare --mount sh -c "$with_people && getent $1"; }
 
 paste_line() {
   [[ $1 == openefs* ]] && { eval "$1"; return; }
