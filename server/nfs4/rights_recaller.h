@@ -1,5 +1,5 @@
-// Takes delegations back from clients whose rights have changed: uploaded groups, root squashing, or
-// the right to mount. Without that, a client would go on opening files and reading them from its
+// Takes delegations back from clients whose rights have changed: uploaded groups, root squashing,
+// or the right to mount. Without that, a client would go on opening files and reading them from its
 // cache. These recalls are in no log, since nobody waits for them, and the server checks each READ.
 #pragma once
 
