@@ -18,7 +18,7 @@ ROOT = Path(__file__).resolve().parent.parent
 ZONES = "abc"
 BOOT_LIMIT_S = 100
 COMMAND_LIMIT_S = 300
-MOUNT_OPTIONS = "rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2,noresvport"
+MOUNT_OPTIONS = "rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2"
 # Runs in a client: executes each line that the host sends, and answers with its status.
 SHELL = """
 remount() {{ cd / && umount -i /mnt/nfs && mount.nfs4 {server}:/ /mnt/nfs -o $NFS_OPTIONS && cd /mnt/nfs; }}

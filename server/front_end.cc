@@ -312,6 +312,7 @@ class FrontEndImpl final : public FrontEnd {
     AddLimits(self);
     self->mutable_build()->set_upgrade_hold(FindUpgradeHold());
     services()->name_clashes().Tell(self);
+    program_->refused_mounts().Tell(self);
     // A client that has something mounted renews its lease within this time.
     program_->direct_mounts().Tell(clock_->MonotonicMs() - options_.lease_ms * 3 / 2, self);
     *self->mutable_probe() = probe_->Report();

@@ -11,6 +11,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
+#include "common/random.h"
 #include "server/rpc/message.h"
 #include "server/rpc/record_assembler.h"
 
@@ -23,6 +24,9 @@ using boost::asio::ip::tcp;
 // load.
 constexpr int64_t kFirstPauseNs = 10'000'000;
 constexpr int64_t kLastPauseNs = 1'000'000'000;
+
+// Enough to find a free one while 400 of the 512 are in use. Further connections take any port.
+constexpr int kPrivilegedPortTries = 64;
 
 // A server's largest reply: a READ of a MiB and what is around it, and room for servers with more.
 constexpr uint32_t kMaxReplyBytes = 4u << 20;
@@ -47,6 +51,23 @@ absl::Status DecodeReplyHeader(xdr::Reader& reader) {
       absl::StrCat("the server rejected the RPC (accept_stat ", accept_stat, ")"));
 }
 
+// As Linux's client does, because servers may refuse other ports. With SO_REUSEADDR, a port that
+// another connection has is noticed only when connecting.
+boost::system::error_code BindPrivilegedPort(tcp::socket& socket, const tcp& protocol) {
+  constexpr uint16_t kFirstPort = IPPORT_RESERVED / 2;
+  const auto port = static_cast<uint16_t>(kFirstPort + SystemRandom::Get()->Next64() % kFirstPort);
+  boost::system::error_code error;
+  socket.open(protocol, error);
+  if (!error) socket.set_option(tcp::socket::reuse_address(true), error);
+  if (!error) socket.bind({protocol, port}, error);
+  return error;
+}
+
+bool IsPortTaken(const boost::system::error_code& error) {
+  return error == boost::asio::error::address_in_use ||
+         error == boost::system::errc::address_not_available;
+}
+
 }  // namespace
 
 struct Connection::Impl {
@@ -59,6 +80,7 @@ struct Connection::Impl {
 
   struct ConnectAwaiter;
 
+  Task<boost::system::error_code> ConnectTo(tcp::endpoint endpoint);
   bool Enqueue(Call* call);
   void FlushSoon();
   void Flush();
@@ -105,6 +127,18 @@ struct Connection::Impl::ConnectAwaiter {
   boost::system::error_code await_resume() const { return error; }
 };
 
+Task<boost::system::error_code> Connection::Impl::ConnectTo(tcp::endpoint endpoint) {
+  for (int tries = 0; tries < kPrivilegedPortTries; ++tries) {
+    socket = tcp::socket(loop->context());
+    boost::system::error_code error = BindPrivilegedPort(socket, endpoint.protocol());
+    if (error && !IsPortTaken(error)) break;  // only root may
+    if (!error) error = co_await ConnectAwaiter{this, endpoint, {}};
+    if (!IsPortTaken(error)) co_return error;
+  }
+  socket = tcp::socket(loop->context());
+  co_return co_await ConnectAwaiter{this, endpoint, {}};
+}
+
 Connection::Connection(Loop* loop, std::vector<Address> addresses, size_t first)
     : impl_(std::make_unique<Impl>(this, loop, std::move(addresses), first)) {}
 
@@ -135,10 +169,7 @@ Task<absl::Status> Connection::Connect(int64_t deadline_ns) {
     const Address& address = impl.addresses[impl.next_address++ % impl.addresses.size()];
     boost::system::error_code error;
     const auto ip = boost::asio::ip::make_address(address.host, error);
-    if (!error) {
-      impl.socket = tcp::socket(impl.loop->context());
-      error = co_await Impl::ConnectAwaiter{&impl, tcp::endpoint(ip, address.port), {}};
-    }
+    if (!error) error = co_await impl.ConnectTo(tcp::endpoint(ip, address.port));
     if (!error) {
       impl.socket.set_option(tcp::no_delay(true), error);
       ++connects_;

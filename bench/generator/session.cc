@@ -251,7 +251,12 @@ Task<absl::Status> Session::ExchangeId(int64_t deadline_ns) {
     create_sequence_id_ = reply.body().U32();
     ++incarnation_;
   }
-  co_return reply.Status("EXCHANGE_ID");
+  const absl::Status status = reply.Status("EXCHANGE_ID");
+  if (!reply.answered() || reply.status() != NFS4ERR_ACCESS) co_return status;
+  co_return absl::Status(status.code(),
+                         absl::StrCat(status.message(),
+                                      "; if the server needs privileged source ports, run as root "
+                                      "with at most 400 connections"));
 }
 
 Task<Reply> Session::CreateSession(int64_t deadline_ns) {

@@ -11,6 +11,7 @@
 #include "cli/input/command.h"
 #include "cli/output/safe_printf.h"
 #include "common/return_if_error.h"
+#include "metadata/client/source_ports.h"
 
 namespace openefs::cli {
 namespace {
@@ -30,6 +31,7 @@ absl::Status RunBackupRestore(EfsCalls& calls, const BackupRestoreOptions& optio
   if (options.into.empty()) {
     OPENEFS_RETURN_IF_ERROR(calls.FindKeys(options.location));
     where["newFileSystem"] = "true";
+    where["SourcePorts"] = metadata::kPrivilegedPorts;
   } else {
     const auto id = calls.FindFileSystem(options.into);
     if (!id.ok()) return id.status();

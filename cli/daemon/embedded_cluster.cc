@@ -273,6 +273,7 @@ absl::Status EmbeddedClusterImpl::BootstrapCluster() {
   bootstrap.cluster_id = cluster_id_;
   bootstrap.data_nodes = static_cast<int>(data_nodes_.size());
   bootstrap.keys = {root_key_.get(), kms_.get()};
+  bootstrap.any_source_port = true;  // `dev` runs without root, and behind forwarded ports
   const auto made = control::Bootstrap(*client_, bootstrap);
   if (!made.ok()) return made.status();
   // All replicas are this program, whatever build has made the directory.

@@ -26,6 +26,7 @@
 #include "control/groups/group_choice.h"
 #include "control/provisioning/root_mode.h"
 #include "control/records/typed_records.h"
+#include "metadata/client/source_ports.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {
@@ -74,6 +75,8 @@ json::object Request(const NewFsOptions& options, bool can_encrypt) {
       options.root_mode.empty() && is_for_all ? "1777" : options.root_mode;
   if (!root_mode.empty()) tags.push_back({{"Key", control::kRootModeTag}, {"Value", root_mode}});
   request["BackupByDefault"] = true;
+  const std::string& ports = options.settings.source_ports;
+  request["SourcePorts"] = ports.empty() ? metadata::kPrivilegedPorts : ports;
   if (options.backup || options.no_backup) request["Backup"] = options.backup;
   if (!tags.empty()) request["Tags"] = std::move(tags);
   if (!options.snapshot.empty()) request["SnapshotId"] = options.snapshot;

@@ -16,6 +16,7 @@
 #include "cli/input/command.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
+#include "metadata/client/source_ports.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -84,6 +85,7 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
   SafePrintf("dns     %s.efs.%s.amazonaws.com\n", id->c_str(), calls.network().region);
   SafePrintf("access  %s\n", access);
   OPENEFS_ASSIGN_OR_RETURN(const pb::EfsFileSystem record, calls.ReadFileSystem(*id));
+  SafePrintf("ports   %s\n", metadata::SummarizeSourcePorts(record));
   SafePrintf("backup  %s\n", BackupPolicyText(record));
   if (file_system.contains("Copy")) SafePrintf("copy    %s\n", CopyText(file_system.at("Copy")));
   if (file_system.contains("DeletionProtection")) std::puts("deletion protection is on");

@@ -69,6 +69,11 @@ void AddFsSettingsOptions(CLI::App& command, FsSettings* settings) {
                   "Give users in more than 16 groups those of `openefs user-groups set`")
       ->check(CLI::IsMember({"on", "off"}));
   command
+      .add_option("--source-ports", settings->source_ports,
+                  "Ports that clients without an access key may connect from. With any, every "
+                  "account on a client can claim any uid (default: privileged, below 1024)")
+      ->check(CLI::IsMember({"privileged", "any"}));
+  command
       .add_option("--throughput-mode", settings->mode,
                   "EFS throughput mode; setting it also enforces its limits")
       ->check(CLI::IsMember({"bursting", "provisioned", "elastic"}));
@@ -127,6 +132,13 @@ absl::Status ApplyUserGroups(EfsCalls& calls, const std::string& id, const FsSet
   if (settings.user_groups.empty()) return absl::OkStatus();
   const bool enabled = settings.user_groups == "on";
   return calls.Call("PutFileSystemUserGroups", {{"FileSystemId", id}, {"Enabled", enabled}})
+      .status();
+}
+
+absl::Status ApplySourcePorts(EfsCalls& calls, const std::string& id, const FsSettings& settings) {
+  if (settings.source_ports.empty()) return absl::OkStatus();
+  return calls
+      .Call("PutSourcePorts", {{"FileSystemId", id}, {"SourcePorts", settings.source_ports}})
       .status();
 }
 

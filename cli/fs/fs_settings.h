@@ -44,6 +44,7 @@ absl::Status ApplyLifecycle(EfsCalls& calls, const std::string& id, const FsSett
 absl::Status ApplyDeletionProtection(EfsCalls& calls, const std::string& id,
                                      const FsSettings& settings);
 absl::Status ApplyUserGroups(EfsCalls& calls, const std::string& id, const FsSettings& settings);
+absl::Status ApplySourcePorts(EfsCalls& calls, const std::string& id, const FsSettings& settings);
 absl::Status ApplyLimits(EfsCalls& calls, const std::string& id, const FsSettings& settings,
                          const std::string& owner);
 

@@ -42,8 +42,8 @@ absl::Status ChangeKey(EfsCalls& calls, control::Draft& draft, const UpdateFsOpt
     return absl::FailedPreconditionError("encryption is not enabled on this cluster");
   const auto kms = FindKms(options.location);
   if (!kms.ok()) return kms.status();
-  return control::ChangeDataKey(draft, calls.metadata(), **root_key, kms->get(),
-                                efs_keys::kUsualAccount, id);
+  return control::ChangeDataKey(draft, calls.metadata(), **root_key, kms->get(), calls.account(),
+                                id);
 }
 
 absl::Status Rename(EfsCalls& calls, const std::string& id, const std::string& name) {
@@ -84,6 +84,7 @@ absl::Status Change(EfsCalls& calls, control::Draft& draft, const UpdateFsOption
   OPENEFS_RETURN_IF_ERROR(ApplyLimits(calls, id, settings, options.owner));
   OPENEFS_RETURN_IF_ERROR(ApplyDeletionProtection(calls, id, settings));
   OPENEFS_RETURN_IF_ERROR(ApplyUserGroups(calls, id, settings));
+  OPENEFS_RETURN_IF_ERROR(ApplySourcePorts(calls, id, settings));
   if (options.undelete) OPENEFS_RETURN_IF_ERROR(UndeleteVolume(calls, id));
   if (options.name.has_value()) OPENEFS_RETURN_IF_ERROR(Rename(calls, id, *options.name));
   if (!options.restrictions.empty()) {
@@ -133,6 +134,7 @@ void AddFsUpdateCommand(CLI::App& fs, int* exit_code) {
   update->add_option("--owner", options->owner,
                      "Owning account, to set the limits of another account's file system");
   AddEfsOptions(*update, options.get());
+  AddAccountOption(*update, options.get());
   update->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Update(calls, *options); });
   });

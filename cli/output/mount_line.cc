@@ -15,8 +15,8 @@ std::string MountLine(const std::string& address, int port, bool tls, const std:
   const std::string source = has_brackets ? "'[" + address + "]:/'" : address + ":/";
   return absl::StrCat(
       "mount -t nfs4 -o vers=4.1,proto=", has_brackets || needs_ipv6 ? "tcp6" : "tcp",
-      ",port=", port, ",rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2,",
-      "X-mount.mkdir,noresvport", tls ? ",xprtsec=tls " : " ", source, " /mnt/efs/", directory);
+      ",port=", port, ",rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2,", "X-mount.mkdir",
+      tls ? ",xprtsec=tls " : " ", source, " /mnt/efs/", directory);
 }
 
 std::string MountDirectoryOf(const std::string& id, const std::string& name) {

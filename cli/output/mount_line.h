@@ -5,9 +5,10 @@
 
 namespace openefs::cli {
 
-// With the options EFS recommends; `address` is an IP address or a name. `tls`: by RFC 9289.
-// `needs_ipv6`: the name leads to the server only by IPv6.
-// It makes and uses /mnt/efs/`directory`, so it hides no disk that is mounted below /mnt.
+// With the options that EFS recommends, but from a privileged port, which every file system
+// accepts. `address` is an IP address or a name. `tls`: by RFC 9289. `needs_ipv6`: the name leads
+// to the server only by IPv6. It makes and uses /mnt/efs/`directory`, so it hides no disk that is
+// mounted below /mnt.
 std::string MountLine(const std::string& address, int port, bool tls = false,
                       const std::string& directory = "first", bool needs_ipv6 = false);
 

@@ -13,6 +13,7 @@
 #include "common/policy/arn.h"
 #include "common/return_if_error.h"
 #include "control/replication/configuration.h"
+#include "metadata/client/source_ports.h"
 
 namespace openefs::cli {
 namespace {
@@ -38,13 +39,25 @@ absl::StatusOr<boost::json::object> DestinationMembers(EfsCalls& calls,
                              ? options.role
                              : policy::PrincipalArn(calls.account(), "", options.role);
   }
-  if (options.to.empty()) return members;
+  if (options.to.empty()) {
+    members["SourcePorts"] = metadata::kPrivilegedPorts;
+    return members;
+  }
   absl::StatusOr<std::string> id = options.to;
   if (options.region.empty() && !options.to.starts_with("arn:"))
     id = calls.FindFileSystem(options.to);
   if (!id.ok()) return id.status();
   members["FileSystemId"] = *id;
   return members;
+}
+
+// The source's clients would otherwise find that out in a failover.
+void NoteStricterPorts(EfsCalls& calls, const std::string& source, const std::string& replica) {
+  const auto record = calls.ReadFileSystem(source);
+  if (!record.ok() || metadata::NeedsPrivilegedPort(*record)) return;
+  PrintNotice("Unlike its source, " + replica +
+              " refuses mounts with noresvport. To change that, see --source-ports in `openefs fs "
+              "update --help`.");
 }
 
 absl::Status RunReplicationCreate(EfsCalls& calls, const ReplicationCreateOptions& options) {
@@ -65,6 +78,7 @@ absl::Status RunReplicationCreate(EfsCalls& calls, const ReplicationCreateOption
     const boost::json::value& made = replication->at("Destinations").at(0);
     SafePrintf("%s replicates to %s in %s (%s)\n", *id, TextOf(made, "FileSystemId"),
                TextOf(made, "Region"), SyncProgressText(made));
+    if (options.to.empty()) NoteStricterPorts(calls, *id, TextOf(made, "FileSystemId"));
     if (!options.to.empty()) {
       const auto created_s = replication->at("CreationTime").to_number<int64_t>();
       PrintDeletionNotice("The destination's old files, in .snapshot/before-replication-*,",

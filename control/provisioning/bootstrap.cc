@@ -155,8 +155,8 @@ absl::StatusOr<pb::FileSystem> Bootstrap(metadata::MetadataClient& client,
   metadata::RecordStore records(&client);
   OPENEFS_RETURN_IF_ERROR(LeaveOutUsersFileSystems(records, *state));
   if (state->file_systems().empty()) {
-    return BeginFileSystems(client, *state, options.keys, *SystemClock::Get(),
-                            *SystemRandom::Get());
+    return BeginFileSystems(client, *state, options.keys, *SystemClock::Get(), *SystemRandom::Get(),
+                            std::make_shared<StopSignal>(), options.any_source_port);
   }
   if (absl::Status status = DefinePlacementGroups(client, *state); !status.ok()) return status;
   // The first file system is never deleted. An earlier bootstrap may have stopped before it had its

@@ -12,6 +12,7 @@
 #include "control/records/draft.h"
 #include "control/resources/action.h"
 #include "control/resources/network.h"
+#include "metadata/client/source_ports.h"
 #include "metadata/secrets/root_key_claim.h"
 #include "proto/efs_keys.h"
 
@@ -19,7 +20,7 @@ namespace openefs::control {
 namespace {
 
 // By the API's own action: it has an entry there, and a data key, as every other one.
-absl::StatusOr<std::string> CreateFirst(const ApiServices& services) {
+absl::StatusOr<std::string> CreateFirst(const ApiServices& services, bool any_source_port) {
   const auto& actions = EfsActions();
   const auto create = std::find_if(actions.begin(), actions.end(), [](const ApiAction& action) {
     return std::string("CreateFileSystem") == action.name;
@@ -28,6 +29,7 @@ absl::StatusOr<std::string> CreateFirst(const ApiServices& services) {
   request.body["CreationToken"] = efs_keys::kFirstFileSystemToken;  // so it is made only once
   request.body["Encrypted"] = services.root_key != nullptr;
   request.body["BackupByDefault"] = true;
+  request.body["SourcePorts"] = any_source_port ? metadata::kAnyPort : metadata::kPrivilegedPorts;
   const ApiResult result = create->run(request);
   if (const auto* reply = std::get_if<ApiReply>(&result)) {
     return std::string(reply->body->at("FileSystemId").as_string());
@@ -91,14 +93,15 @@ absl::StatusOr<pb::FileSystem> BeginFileSystems(metadata::MetadataClient& client
                                                 const KeySource& keys, const Clock& clock,
                                                 RandomSource& random,
                                                 const std::shared_ptr<StopSignal>& signal,
-                                                bool /*any_source_port*/) {
+                                                bool any_source_port) {
   if (absl::Status made = DefinePlacementGroups(client, state, {}, signal); !made.ok()) return made;
   metadata::RecordStore records(&client, signal);
   if (absl::Status checked = CheckKeys(records, keys); !checked.ok()) return checked;
   const ApiLimits limits;
   const Network network;
   const absl::StatusOr<std::string> id = CreateFirst(
-      {records, network, limits, clock, random, client, nullptr, keys.root_key, keys.outside_kms});
+      {records, network, limits, clock, random, client, nullptr, keys.root_key, keys.outside_kms},
+      any_source_port);
   if (!id.ok()) return id.status();
   const absl::Status noted = Decide(records, [&](Draft& draft) {
     draft.PutText(efs_keys::FirstFileSystem(), *id);

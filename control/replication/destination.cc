@@ -150,6 +150,7 @@ class DestinationStep {
     pb::PeerRequest request;
     pb::PeerRequest::BeginSync& begin = *request.mutable_begin_sync();
     begin.set_wants_access_rules(true);
+    begin.set_knows_source_ports(true);
     begin.set_sequence(state().sequence() + 1);
     begin.set_may_diverge(IsResumed(content));
     pb::SharedSnapshot& current = *begin.mutable_current();

@@ -30,8 +30,10 @@ absl::StatusOr<pb::AccessRules> AccessRulesToOffer(metadata::RecordStore& record
   OPENEFS_ASSIGN_OR_RETURN(pb::AccessRules rules, ReadAccessRules(records, source));
   // Failing back from a replica that nobody mounts must not lock the original's clients out.
   const pb::InheritedAccess& inherited = source.inherited_access();
-  if (rules.no_mount_targets() && inherited.source() == replication.other_file_system())
+  if (rules.no_mount_targets() && inherited.source() == replication.other_file_system()) {
     CopyAdmittedClients(inherited.rules(), rules);
+    rules.set_privileged_ports(inherited.rules().privileged_ports());
+  }
   return rules;
 }
 

@@ -17,6 +17,7 @@
 #include "control/replication/peer_messages.h"
 #include "control/replication/replica_access.h"
 #include "control/replication/replica_homes.h"
+#include "control/resources/access_rules.h"
 #include "control/snapshots/retention.h"
 #include "control/transfer/read_changes.h"
 #include "metadata/contract/features.h"
@@ -67,6 +68,9 @@ class SyncSource {
     if (request.wants_access_rules()) {
       OPENEFS_ASSIGN_OR_RETURN(*offer.mutable_access_rules(),
                                AccessRulesToOffer(records_, replication_, owner_));
+      // A destination that would accept any source port admits none of the source's clients.
+      if (offer.access_rules().privileged_ports() && !request.knows_source_ports())
+        CopyAdmittedClients({}, *offer.mutable_access_rules());
     }
     return offer.SerializeAsString();
   }

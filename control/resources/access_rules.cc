@@ -15,6 +15,7 @@
 #include "control/resources/security_groups.h"
 #include "metadata/client/admission.h"
 #include "metadata/client/client_networks.h"
+#include "metadata/client/source_ports.h"
 #include "proto/efs_keys.h"
 #include "proto/snapshot_catalog.pb.h"
 
@@ -193,6 +194,7 @@ absl::StatusOr<pb::AccessRules> ReadAccessRules(metadata::RecordStore& records,
   AdmitBlocks(BlocksWithin(inherited, limited), rules);
   rules.set_client_networks_only(file_system.client_networks_only());
   AdmitBeyondClientNetworks(own_blocks, ReadClientNetworks(draft), rules);
+  rules.set_privileged_ports(metadata::NeedsPrivilegedPort(file_system));
   rules.set_no_mount_targets(!at_hosts && file_system.mount_targets() == 0);
 
   const auto snapshots =
@@ -218,6 +220,7 @@ pb::AccessRules IntersectAccessRules(pb::AccessRules a, pb::AccessRules b,
   }
   pb::AccessRules both;
   both.set_client_networks_only(a.client_networks_only() || b.client_networks_only());
+  both.set_privileged_ports(a.privileged_ports() || b.privileged_ports());
   both.set_no_mount_targets(a.no_mount_targets() || b.no_mount_targets());
   both.set_snapshot_directory_disabled(a.snapshot_directory_disabled() ||
                                        b.snapshot_directory_disabled());

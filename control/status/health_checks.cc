@@ -58,6 +58,8 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   CheckUnplannedBackups();
   CheckHomeDirectories();
   CheckOpenFileSystems();
+  CheckSourcePorts();
+  CheckRefusedMounts();
   return std::move(findings_);
 }
 

@@ -19,6 +19,7 @@
 #include "control/replication/lag.h"
 #include "control/resources/client_networks.h"
 #include "control/status/front_end_list.h"
+#include "control/status/mount_checks.h"
 #include "metadata/contract/features.h"
 #include "metadata/secrets/notice_settings_record.h"
 #include "proto/efs.pb.h"
@@ -133,6 +134,7 @@ absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen
   const auto awaited = AwaitedHosts(records);
   if (!awaited.ok()) return awaited.status();
   if (*awaited > 0) seen.missing_hosts = MissingHosts(seen.state.map(), *awaited);
+  OPENEFS_ASSIGN_OR_RETURN(seen.with_unchosen_ports, FindUnchosenPorts(records));
   OPENEFS_RETURN_IF_ERROR(FindLateReplicas(records, seen));
   return FindUnusedZones(records, seen);
 }

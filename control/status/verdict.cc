@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/status/health_checks.h"
+#include "control/status/mount_checks.h"
 #include "control/status/pod_advice.h"
 
 namespace openefs::control {
@@ -66,6 +67,7 @@ ClusterVerdict JudgeCluster(const Observation& seen) {
       verdict.data = finding.data;
       verdict.data_reason = finding.text;
     }
+    if (finding.topic.starts_with(kRefusedMountTopic)) continue;
     const bool can_wait = finding.health == Health::kHealthy && verdict.health != Health::kHealthy;
     if (verdict.next.command.empty() && !can_wait) verdict.next = finding.remedy;
   }

@@ -111,8 +111,9 @@ absl::StatusOr<VolumeSettings> ReadVolumeSettings(const v1::CreateVolumeRequest&
   if (settings.members.contains("ProvisionedThroughputInMibps")) {
     settings.members.emplace("ThroughputMode", "provisioned");
   }
-  settings.members.emplace("BackupByDefault", true);  // unless `backups` is given
-  settings.tags.emplace(kRootModeTag, "0777");        // pods of any user can write
+  settings.members.emplace("BackupByDefault", true);      // unless `backups` is given
+  settings.members.emplace("SourcePorts", "privileged");  // its own mounts are signed
+  settings.tags.emplace(kRootModeTag, "0777");            // pods of any user can write
   AddClaimTags(request, &settings.tags);
   return settings;
 }

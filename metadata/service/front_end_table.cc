@@ -13,6 +13,9 @@ namespace {
 // Whoever looks at the list asks again every few seconds.
 constexpr int64_t kClientsWantedMs = 10'000;
 
+// Keeps the list small when every front-end refuses clients.
+constexpr int kMaxListedRefusals = 256;
+
 // Only front-ends with floating addresses stand by, and those hold none without a link.
 bool HasLostLink(const pb::FrontEnd& front_end) {
   return !front_end.holds_addresses() && !front_end.standby_zones().empty();
@@ -148,6 +151,7 @@ pb::OperationResult FrontEndTable::List(int64_t now_ms, bool with_clients) {
       LimitUseOf("front_ends", front_ends_.size(), kMaxFrontEnds);
   size_t clients = 0;
   size_t activities = 0;
+  int refusals = 0;
   for (const auto& [id, entry] : front_ends_) {
     if (entry.left) continue;
     pb::FrontEnd* listed = result.mutable_front_ends()->add_front_ends();
@@ -156,6 +160,8 @@ pb::OperationResult FrontEndTable::List(int64_t now_ms, bool with_clients) {
     if (clients > kMaxListedClients) listed->clear_clients();
     activities += static_cast<size_t>(listed->activity_size());
     if (activities > kMaxListedActivities) listed->clear_activity();
+    refusals += listed->refused_mounts_size();
+    if (refusals > kMaxListedRefusals) listed->clear_refused_mounts();
   }
   return result;
 }

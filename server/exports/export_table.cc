@@ -26,6 +26,7 @@
 #include "server/exports/access_point.h"
 #include "server/exports/inherited_rights.h"
 #include "server/exports/security_group.h"
+#include "server/exports/source_port_rights.h"
 #include "server/nfs4/services.h"
 #include "server/rpc/program.h"
 
@@ -38,6 +39,8 @@ namespace {
 // The principal of clients whose certificates are refused. They must not be taken for anybody else:
 // a Linux client would join such a mount with one that is allowed.
 constexpr char kRefused[] = "refused";
+
+constexpr char kNewKeyRemedy[] = "openefs access create --help";
 
 bool IsTunnel(const std::string& address) { return address == rpc::kTunnelAddress; }
 
@@ -64,6 +67,16 @@ void GrantRights(policy::MountRights rights, Export* exported) {
   exported->may_write = rights.write;
   exported->may_be_root = rights.root;
   exported->reason = std::move(rights.reason);
+  exported->remedy = std::move(rights.remedy);
+}
+
+// Without a policy of the file system, only that of the client's key can have refused it.
+std::string PolicyRemedy(const pb::EfsFileSystem& file_system, const Arrival& arrival) {
+  if (!arrival.access_key.empty() && file_system.policy().empty() &&
+      !metadata::InheritsPolicies(file_system))
+    return kNewKeyRemedy;
+  return "aws efs put-file-system-policy --policy file://policy.json --file-system-id " +
+         file_system.id();
 }
 
 void SetFileAudit(const pb::EfsFileSystem& file_system, const Arrival& arrival, Export* exported) {
@@ -160,6 +173,11 @@ absl::Status ExportTable::Accept(const Arrival& arrival) const {
   const std::optional<Destination> to = DestinationOf(arrival.address);
   if (!to) return absl::NotFoundError("nothing is exported at this address");
   return Admits(*to, arrival);
+}
+
+std::string ExportTable::FileSystemAt(const std::string& address) const {
+  const std::optional<Destination> to = DestinationOf(address);
+  return to ? to->file_system.id() : "";
 }
 
 absl::Status ExportTable::Admits(const Destination& to, const Arrival& arrival) const {
@@ -454,14 +472,16 @@ policy::MountRights ExportTable::RightsOf(const Arrival& arrival,
     pb::EfsSettings settings;
     if (!settings.ParseFromString(records_.Find(efs_keys::Settings()).value) ||
         settings.first_file_system_closed())
-      return {.reason = "the first file system is closed at the hosts' own addresses"};
+      return {.reason = "the first file system is closed at the hosts' own addresses",
+              .remedy = "openefs cluster set --first-file-system open"};
   }
   policy::Policy identity;
   if (!arrival.access_key.empty()) {
     const auto key =
         FindRecord<pb::EfsAccessKey>(records_, efs_keys::AccessKey(arrival.access_key));
     if (!key || key->disabled()) {
-      return {.reason = "the access key " + arrival.access_key + " is not valid any more"};
+      return {.reason = "the access key " + arrival.access_key + " is not valid any more",
+              .remedy = kNewKeyRemedy};
     }
     identity = identity_policies_.Get(key->policy());
   }
@@ -486,8 +506,11 @@ policy::MountRights ExportTable::RightsOf(const Arrival& arrival,
   const policy::Policy own = is_tunnel && file_system.policy().empty()
                                  ? policy::Policy()
                                  : file_system_policies_.Get(file_system.policy());
-  return LimitToInheritedRights(policy::DecideMount(mount, identity, own), file_system, target,
-                                mount, identity, file_system_policies_);
+  policy::MountRights rights =
+      LimitToInheritedRights(policy::DecideMount(mount, identity, own), file_system, target, mount,
+                             identity, file_system_policies_);
+  if (!rights.mount && rights.remedy.empty()) rights.remedy = PolicyRemedy(file_system, arrival);
+  return LimitToSourcePorts(std::move(rights), file_system, arrival);
 }
 
 // A client that was refused before it reached a file system gets an export of none, which tells it

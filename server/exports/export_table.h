@@ -63,6 +63,7 @@ class ExportTable final : public ExportSource {
   void Join() { records_.Join(); }
 
   absl::Status Accept(const Arrival& arrival) const override;
+  std::string FileSystemAt(const std::string& address) const override;
   boost::asio::awaitable<bool> Identify(std::optional<std::string> certificate,
                                         Arrival* arrival) override;
   std::shared_ptr<const Export> Find(const Arrival& arrival) const override;

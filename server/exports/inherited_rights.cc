@@ -8,9 +8,23 @@
 #include "common/policy/arn.h"
 #include "common/policy/context.h"
 #include "metadata/client/admission.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::nfs4 {
 namespace {
+
+// `--allow` replaces the inherited clients, so the command repeats them. Empty: they are too many.
+std::string CommandToAdmit(const std::string& client, const pb::EfsFileSystem& copy,
+                           const pb::EfsMountTarget& target) {
+  constexpr int kMostRepeatedClients = 8;
+  if (target.id().empty()) return "openefs cluster set --first-file-system open";
+  const pb::AccessRules& rules = copy.inherited_access().rules();
+  if (rules.clients_size() > kMostRepeatedClients || copy.account() != efs_keys::kUsualAccount)
+    return "";
+  std::string networks = rules.any_client() ? "0.0.0.0/0," : "";
+  for (const std::string& block : rules.clients()) absl::StrAppend(&networks, block, ",");
+  return absl::StrCat("openefs fs update ", copy.id(), " --allow ", networks, client);
+}
 
 // A Deny may match the source's ARN or tags and not the copy's, so the policy sees the source's.
 policy::Request AsMountOfSource(policy::Request mount, const pb::AccessRules::Policy& source) {
@@ -45,9 +59,10 @@ policy::MountRights LimitToInheritedRights(policy::MountRights rights,
   const bool goes_by_address =
       !mount.via_tunnel && metadata::InheritsClients(copy, target, FamilyOf(mount.source_ip));
   if (goes_by_address && !IsInheritedClient(copy, target, mount.source_ip)) {
-    return {.reason =
-                absl::StrCat("this copy admits only the clients of its source ", inherited.source(),
-                             ": see `openefs fs describe ", copy.id(), "`")};
+    return {
+        .reason = absl::StrCat("this copy admits only the clients of its source ",
+                               inherited.source(), ": see `openefs fs describe ", copy.id(), "`"),
+        .remedy = CommandToAdmit(mount.source_ip, copy, target)};
   }
   if (!metadata::InheritsPolicies(copy)) return rights;
   for (const pb::AccessRules::Policy& source : inherited.rules().policies()) {

@@ -65,7 +65,7 @@ class Mount final : public rpc::ConnectionState {
   // A reply may come before the connection's first request.
   std::string ClientName() const override {
     const auto exported = exported_ != nullptr ? exported_ : exports_->Find(arrival_);
-    if (exported == nullptr) return "";
+    if (exported == nullptr || !exported->may_mount) return "";
     return std::string(exported->scope.begin(), exported->scope.end()) + arrival_.peer;
   }
 
@@ -97,7 +97,8 @@ class Mount final : public rpc::ConnectionState {
     if (version == version_) return;
     version_ = version;
     const absl::Status accepted = exports_->Accept(arrival_);
-    if (absl::IsPermissionDenied(accepted) && !ended_) log_->TurnedAway(arrival_, accepted);
+    if (absl::IsPermissionDenied(accepted) && !ended_)
+      log_->TurnedAway(arrival_, exports_->FileSystemAt(arrival_.address), accepted);
     std::shared_ptr<const Export> latest = accepted.ok() ? exports_->Find(arrival_) : nullptr;
     ended_ = latest == nullptr || (exported_ != nullptr && latest->scope != exported_->scope);
     if (ended_) return;
@@ -166,13 +167,14 @@ std::unique_ptr<rpc::ConnectionState> NfsProgram::Accept(const std::string& addr
     return std::make_unique<Mount>(exports_, &log_, &clients_, &direct_mounts_, &flows_,
                                    std::move(arrival));
   }
-  log_.TurnedAway(arrival, accepted);
+  log_.TurnedAway(arrival, exports_->FileSystemAt(address), accepted);
   return nullptr;
 }
 
 boost::asio::awaitable<bool> NfsProgram::Identify(rpc::ConnectionState* connection,
                                                   std::optional<std::string> certificate) {
   Arrival* const arrival = static_cast<Mount*>(connection)->arrival();
+  arrival->peer_port = connection->peer_port;
   if (exports_->MayBeOutdated(arrival->address) &&
       !co_await AwaitNews(*exports_, arrival->address)) {
     co_return false;

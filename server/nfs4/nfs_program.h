@@ -38,6 +38,7 @@ class NfsProgram final : public rpc::Program {
   boost::asio::awaitable<rpc::Results> Run(rpc::Call call) override;
 
   const ClientList& clients() const { return clients_; }
+  const RefusedMounts& refused_mounts() const { return log_.refused_mounts(); }
   const DirectMounts& direct_mounts() const { return direct_mounts_; }
   traffic::FlowTable& flows() { return flows_; }
 

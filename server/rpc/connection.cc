@@ -96,15 +96,10 @@ std::string TextOf(const boost::asio::ip::address& address) {
   return WithoutMapping(address.to_string());
 }
 
-// Both ends of a socket; empty if the peer is gone already.
+// Empty if the peer is gone already.
 std::string LocalAddress(const boost::asio::ip::tcp::socket& socket) {
   boost::system::error_code error;
   const auto endpoint = socket.local_endpoint(error);
-  return error ? "" : TextOf(endpoint.address());
-}
-std::string PeerAddress(const boost::asio::ip::tcp::socket& socket) {
-  boost::system::error_code error;
-  const auto endpoint = socket.remote_endpoint(error);
   return error ? "" : TextOf(endpoint.address());
 }
 
@@ -142,7 +137,9 @@ void Connection::Start() {
 }
 
 awaitable<void> Connection::Begin() {
-  route_ = {LocalAddress(socket_), PeerAddress(socket_)};
+  boost::system::error_code gone;
+  const auto peer = socket_.remote_endpoint(gone);
+  route_ = {LocalAddress(socket_), gone ? "" : TextOf(peer.address()), peer.port()};
   const auto& balancers = environment_.balancers;
   const bool is_passed_on =
       std::any_of(balancers.begin(), balancers.end(),
@@ -192,7 +189,8 @@ awaitable<absl::Status> Connection::ReadProxyHeader() {
   if (!addresses.ok()) co_return addresses.status();
   of_balancer_ = !addresses->has_value();
   if (addresses->has_value()) {
-    route_ = {TextOf((*addresses)->destination), TextOf((*addresses)->client)};
+    route_ = {TextOf((*addresses)->destination), TextOf((*addresses)->client),
+              (*addresses)->client_port};
   }
   co_return absl::OkStatus();
 }
@@ -236,6 +234,7 @@ awaitable<void> Connection::Handshake() {
 awaitable<void> Connection::Identify() {
   if (closed_) co_return;
   state_->on_park = std::bind_front(&Connection::OnPark, this);
+  state_->peer_port = route_.client_port;
   std::optional<std::string> certificate;
   if (tls_ != nullptr) certificate = tls_->PeerCertificate();
   if (co_await environment_.program->Identify(state_.get(), std::move(certificate))) co_return;

@@ -38,7 +38,9 @@ absl::StatusOr<std::optional<ProxiedAddresses>> ReadAddresses(std::string_view r
   }
   std::copy_n(rest.begin(), client.size(), client.begin());
   std::copy_n(rest.begin() + client.size(), destination.size(), destination.begin());
-  return ProxiedAddresses{Address(client), Address(destination)};
+  const size_t port_at = client.size() + destination.size();
+  const auto port = static_cast<uint16_t>(ByteAt(rest, port_at) << 8 | ByteAt(rest, port_at + 1));
+  return ProxiedAddresses{Address(client), Address(destination), port};
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include <boost/asio/ip/address.hpp>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -18,6 +19,7 @@ inline constexpr size_t kProxyStartBytes = 16;
 struct ProxiedAddresses {
   boost::asio::ip::address client;
   boost::asio::ip::address destination;  // where the client wanted to go
+  uint16_t client_port = 0;
 };
 
 // Bytes of the second part. INVALID_ARGUMENT: no such header begins like this.

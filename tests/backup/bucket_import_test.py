@@ -147,7 +147,7 @@ class ImportCase:
     def in_client(self, what, script):
         """A new client each time, so nothing is cached."""
         address = json.loads(self.first.must("mount-target", "list", "web", "--json"))[0]["IpAddress"]
-        settings = {"NFS_OPTIONS": f"vers=4.1,port={join_test.NFS_PORT},rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2,noresvport",
+        settings = {"NFS_OPTIONS": f"vers=4.1,port={join_test.NFS_PORT},rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2",
                     "GUEST_TIMEOUT_S": str(LIMIT_S), "GUEST_TICK_S": "0.05"}
         self.watch(what, [TESTS / "guest/guest", "--net", NETWORK, address + ":/", "bash", "-c", script, self.scratch / "tree"],
                    env=os.environ | settings)

@@ -1,7 +1,7 @@
 # Mounts over TLS as amazon-efs-utils makes them: certificates that say what is mounted and by whom, and tunnels that show them.
 # Sourced by the scripts in pairs/ that need it; the client is the guest `client`.
 #
-#   tls_begin FILE-SYSTEM        makes it; FILE_SYSTEM is its id, ADDRESS its mount target in the first zone
+#   tls_begin NAME [OPTION...]   makes a file system; FILE_SYSTEM is its id, ADDRESS its mount target in the first zone
 #   tls_tunnel NAME OPTION...    a tunnel of this name, with a certificate of these options (tools/efs_certificate.py)
 #   tls_mount NAME...            mounts through these tunnels on /mnt/tls/NAME; all of them have been made before the first is used
 #   tls_end                      unmounts, and deletes the file system
@@ -16,7 +16,7 @@ in_guest() { guest_exec client -t 60 "$@"; }
 
 tls_begin() {
   tls_close
-  FILE_SYSTEM=$(openefs fs create "$1" | head -1)
+  FILE_SYSTEM=$(openefs fs create "$@" | head -1)
   ADDRESS=$(openefs fs describe "$1" | sed -n 's/^az-a .* \([0-9.]*\):\/ .*/\1/p')
   [[ -n $ADDRESS ]] || fail "no file system"
   mkdir -p "$LAB_DIR/tls"

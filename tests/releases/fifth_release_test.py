@@ -17,10 +17,24 @@ import settings
 import stored_fields
 from cluster import NFS_PORT
 from cold_bucket import ColdBucket
+from nfs_client import ACCESS, Client, Refused
 from shared import FIFTH, HERE, SOURCE, wait_for
 
 import nfs  # the others have put their folder on the path
 import own_network
+
+
+class UserClient(Client):
+    privileged = False
+
+
+def admits_user(mount):
+    try:
+        with UserClient((mount["address"], NFS_PORT)) as client:
+            return bool(client.mount(mount["path"]))
+    except Refused as refused:
+        assert refused.args == (ACCESS,), refused
+        return False
 
 
 class FifthRelease(releases_test.FourthRelease):
@@ -32,7 +46,31 @@ class FifthRelease(releases_test.FourthRelease):
         self.assertEqual(recorded - stored_fields.fields(SOURCE), set())
 
     def check_refusals_before_upgrade(self, manifest):
-        """It has these features."""
+        self.assert_refused("`openefs cluster upgrade` first", "fs", "update", manifest["mounts"][0]["id"],
+                            "--source-ports", "privileged", "--config", self.cluster.config("control-1"))
+        self.assertEqual(self.advice_on_ports(), [])
+
+    def advice_on_ports(self):
+        return [each for each in self.cluster.status()["findings"] if "can claim any uid" in each["text"]]
+
+    def check_source_ports(self, mounts):
+        """Its file systems accept any port, and status names them until somebody chooses."""
+        def admitted():
+            return {mount["id"] for mount in mounts if admits_user(mount)}
+
+        everything = {mount["id"] for mount in mounts}
+        self.assertEqual(admitted(), everything)
+        named = set()
+        while advice := self.advice_on_ports():
+            _, *words = advice[0]["command"].split()
+            self.assertNotIn(words[2], named)
+            named.add(words[2])
+            self.cluster.admin(*words)
+            if words[2] in everything:
+                wait_for(lambda: words[2] not in admitted(), "the user is refused")
+            self.cluster.admin(*("any" if word == "privileged" else word for word in words))
+        self.assertLessEqual(everything, named)
+        wait_for(lambda: admitted() == everything, "the user is admitted again")
 
     def check_before_upgrade(self, manifest):
         super().check_before_upgrade(manifest)
@@ -41,6 +79,7 @@ class FifthRelease(releases_test.FourthRelease):
     def check_after_upgrade(self, manifest):
         super().check_after_upgrade(manifest)
         settings.Settings(self.cluster, manifest["settings"]).check("after")
+        self.check_source_ports(manifest["mounts"])
 
 
 class FifthReleaseOnOneHost(releases_test.FourthReleaseOnOneHost):

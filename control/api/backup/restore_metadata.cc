@@ -17,6 +17,7 @@
 #include "control/groups/group_choice.h"
 #include "control/resources/master_keys.h"
 #include "control/resources/network.h"
+#include "metadata/client/source_ports.h"
 
 namespace openefs::control::backup {
 namespace {
@@ -24,7 +25,7 @@ namespace {
 constexpr const char* kMetadataKeys[] = {
     "file-system-id", "newFileSystem",   "ItemsToRestore",     "CreationToken",        "Encrypted",
     "KmsKeyId",       "PerformanceMode", "singleAzFilesystem", "availabilityZoneName", "Name",
-    "MountTargets"};
+    "MountTargets",   "SourcePorts"};
 
 // Empty: this cluster does not have it, so the account's default key takes its place.
 std::string UsableKeyOf(const Call& call, const pb::EfsFileSystem& source) {
@@ -74,6 +75,9 @@ std::optional<ApiError> RestoreMetadata::Check() const {
       return InvalidParameter("Metadata has the unknown key '" + entry.first + "'.");
     }
   }
+  if (Get("SourcePorts", metadata::kPrivilegedPorts) != metadata::kPrivilegedPorts)
+    return InvalidParameter(
+        "Metadata.SourcePorts must be privileged. Without it, the source decides.");
   for (const char* flag : {"newFileSystem", "MountTargets", "Encrypted", "singleAzFilesystem"}) {
     if (!IsTrue(flag) && !absl::EqualsIgnoreCase(Get(flag, "false"), "false")) {
       return InvalidParameter(absl::StrCat("Metadata.", flag, " must be true or false."));
@@ -109,6 +113,7 @@ boost::json::object RestoreMetadata::CreationRequestFor(const Call& call,
       {"Backup", false}};
   AddEncryption(call, source, request);
   if (IsTrue("MountTargets")) request["MountTargets"].emplace_object();
+  if (!Get("SourcePorts").empty()) request["SourcePorts"] = Get("SourcePorts");
   const bool keeps_zone = (Get("singleAzFilesystem").empty() || IsTrue("singleAzFilesystem")) &&
                           SubnetIn(call.services.network, source.zone()) != nullptr;
   const std::string zone = Get("availabilityZoneName", keeps_zone ? source.zone() : "");

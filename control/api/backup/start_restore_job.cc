@@ -34,7 +34,7 @@ std::optional<ApiError> CreateDestination(const Call& call, boost::json::object 
                                           pb::EfsFileSystem& file_system) {
   const auto members = efs::ReadMembers(
       {call.services, call.caller, {}, {}, std::move(request)},
-      "MountTargets "
+      "MountTargets SourcePorts "
       "CreationToken PerformanceMode Encrypted KmsKeyId AvailabilityZoneName Backup Tags");
   if (const auto* error = std::get_if<ApiError>(&members))
     return InvalidParameter("Metadata: " + error->message);

@@ -16,6 +16,7 @@
 #include "control/replication/configuration.h"
 #include "control/resources/master_keys.h"
 #include "control/resources/security_groups.h"
+#include "metadata/client/source_ports.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -171,6 +172,11 @@ void CheckFinder::AddEfsEquivalent() {
     AddImplied(std::move(deletion));
   }
   if (name_ != kCopyAction) return;
+  if (TextIn(members_, "SourcePorts") == metadata::kAnyPort) {  // more open than the source
+    AccessCheck opening = checks_.front();
+    opening.action = "openefs:PutSourcePorts";
+    AddImplied(std::move(opening));
+  }
   AddMembersOfSource(Read<pb::EfsFileSystem>(efs_keys::FileSystem(account_, IdIn("FileSystemId"))),
                      members_);
   checks_.push_back(OnFileSystem(""));

@@ -26,6 +26,7 @@
 #include "control/resources/file_system_count.h"
 #include "control/resources/metadata_error.h"
 #include "control/resources/network.h"
+#include "metadata/client/source_ports.h"
 #include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
@@ -182,6 +183,7 @@ std::optional<ApiError> AddFileSystem(const Call& call, pb::EfsFileSystem* file_
   file_system->set_creation_token(token);
   file_system->set_client_networks_only(true);
   file_system->set_created_ms(static_cast<uint64_t>(call.services.clock.WallMs()));
+  file_system->set_source_ports(metadata::ParseSourcePorts(call.input.Text("SourcePorts")));
   if (auto error = SetZone(call, file_system)) return error;
   if (auto error = AddTags(call, file_system->mutable_tags())) return error;
   if (auto error = CheckRootMode(call, *file_system)) return error;

@@ -11,12 +11,14 @@
 #include "control/replication/peer_client.h"
 #include "control/replication/peer_messages.h"
 #include "control/resources/metadata_error.h"
+#include "metadata/client/source_ports.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
 namespace {
 
-pb::PeerRequest PrepareRequest(const Call& call, const pb::EfsFileSystem& source) {
+pb::PeerRequest PrepareRequest(const Call& call, const Input& asked,
+                               const pb::EfsFileSystem& source) {
   pb::PeerRequest request;
   pb::PeerRequest::Prepare& prepare = *request.mutable_prepare();
   prepare.mutable_from()->set_vpc(call.services.network.vpc);
@@ -24,6 +26,7 @@ pb::PeerRequest PrepareRequest(const Call& call, const pb::EfsFileSystem& source
   prepare.set_source(source.id());
   prepare.set_shards(source.shards());
   prepare.set_encryption(RequiredEncryption(source));
+  prepare.set_privileged_ports(asked.Has("SourcePorts"));
   return request;
 }
 
@@ -36,7 +39,7 @@ std::optional<ApiError> PrepareHere(const Call& call, const Input& asked,
   const FileSystemName name = ParseFileSystemName(asked.Text("FileSystemId"));
   replication->set_by_consent(name.region == call.services.network.region &&
                               name.account != source.account());
-  const pb::PeerRequest::Prepare prepare = PrepareRequest(call, source).prepare();
+  const pb::PeerRequest::Prepare prepare = PrepareRequest(call, asked, source).prepare();
   const auto added = replication->by_consent()
                          ? PrepareInOtherAccount(call, name, asked.Text("RoleArn"), "", prepare)
                          : AddDestination(call, asked, {}, prepare);
@@ -72,7 +75,7 @@ std::optional<ApiError> PrepareInPeer(const Call& call, const Input& asked,
   // An ARN has this cluster's name of the region, which the peer does not know.
   const FileSystemName name = ParseFileSystemName(asked.Text("FileSystemId"));
   if (!name.id.empty()) members["FileSystemId"] = name.id;
-  pb::PeerRequest request = PrepareRequest(call, source);
+  pb::PeerRequest request = PrepareRequest(call, asked, source);
   replication->set_other_account((*peer)->peer().identity().account());
   if (NeedsConsent(name, asked, (*peer)->peer())) {
     if (auto error = CheckReplicationRole(call, asked.Text("RoleArn"))) return error;
@@ -105,6 +108,9 @@ ApiResult CreateReplicationConfiguration(const Call& call) {
   }
 
   const Input& asked = destinations.front();
+  if (asked.Has("SourcePorts") &&
+      (asked.Text("SourcePorts") != metadata::kPrivilegedPorts || asked.Has("FileSystemId")))
+    return InvalidReplication("SourcePorts must be privileged, and needs a new destination.");
   const std::string region = asked.Has("Region")
                                  ? asked.Text("Region")
                                  : ParseFileSystemName(asked.Text("FileSystemId")).region;

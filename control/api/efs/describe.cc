@@ -17,6 +17,7 @@
 #include "control/resources/network.h"
 #include "control/transfer/copy.h"
 #include "metadata/client/admission.h"
+#include "metadata/client/source_ports.h"
 
 namespace openefs::control::efs {
 namespace {
@@ -141,6 +142,8 @@ json::object DescribeFileSystem(const Call& call, const pb::EfsFileSystem& file_
   AddZone(call, file_system.zone(), &description);
   // Beyond EFS, so SDKs and Terraform drop it.
   if (file_system.deletion_protection()) description["DeletionProtection"] = true;
+  if (metadata::NeedsPrivilegedPort(file_system))
+    description["SourcePorts"] = metadata::kPrivilegedPorts;
   if (file_system.user_groups()) description["UserGroups"] = true;
   if (!file_system.master_key().empty()) {
     const std::string& key = file_system.master_key();  // an ARN where it is not the cluster's own

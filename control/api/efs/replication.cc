@@ -20,6 +20,7 @@
 #include "control/replication/replica_access.h"
 #include "control/resources/metadata_error.h"
 #include "control/transfer/restore.h"
+#include "metadata/client/source_ports.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -78,6 +79,7 @@ std::optional<ApiError> CreateDestination(const Call& call, const Input& asked,
       {"Encrypted", call.services.root_key != nullptr || !asked.Text("KmsKeyId").empty()},
       {"KmsKeyId", asked.Text("KmsKeyId")},
       {"AvailabilityZoneName", asked.Text("AvailabilityZoneName")}};
+  if (source.privileged_ports()) members["SourcePorts"] = metadata::kPrivilegedPorts;
   if (shards != 0) {
     members["PerformanceMode"] = "maxIO";
     members["Tags"].emplace_array().push_back(

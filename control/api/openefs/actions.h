@@ -29,6 +29,7 @@ ApiResult ListFileEvents(const efs::Call& call);
 ApiResult PutAccess(const efs::Call& call);
 ApiResult PutDefaultQuota(const efs::Call& call);
 ApiResult PutDeletionProtection(const efs::Call& call);
+ApiResult PutSourcePorts(const efs::Call& call);
 ApiResult PutFileAudit(const efs::Call& call);
 ApiResult PutFileSystemUserGroups(const efs::Call& call);
 ApiResult PutQuota(const efs::Call& call);

@@ -6,6 +6,7 @@
 #include "control/resources/metadata_error.h"
 #include "control/resources/restrictions.h"
 #include "metadata/client/admission.h"
+#include "metadata/client/source_ports.h"
 
 namespace openefs::control::api {
 
@@ -17,6 +18,9 @@ ApiResult DescribeAccess(const efs::Call& call) {
   if (!summary.ok()) return ErrorOf(summary.status());
   boost::json::object body = DescribePresets(*file_system);
   body["Summary"] = *summary;
+  body["SourcePorts"] =
+      metadata::NeedsPrivilegedPort(*file_system) ? metadata::kPrivilegedPorts : metadata::kAnyPort;
+  body["SourcePortsSummary"] = metadata::SummarizeSourcePorts(*file_system);
   const bool may_read_policy =
       !efs::AuthorizeStep(call, "DescribeFileSystemPolicy", {{"FileSystemId", id}});
   if (metadata::InheritsPolicies(*file_system) && may_read_policy) {

@@ -5,6 +5,7 @@
 #include "server/nfs4/export.h"
 #include "server/nfs4/find_session.h"
 #include "server/nfs4/operation_table.h"
+#include "server/nfs4/ops/mount_right.h"
 #include "server/nfs4/services.h"
 #include "server/nfs4/session_table.h"
 #include "server/nfs4/synchronous_operation.h"
@@ -35,7 +36,8 @@ class BindConnToSession final : public SynchronousOperation {
 
  protected:
   nfsstat4 Check(CompoundContext& context) override {
-    return context.session == nullptr ? NFS4_OK : NFS4ERR_NOT_ONLY_OP;  // RFC 8881 18.34.3
+    if (context.session != nullptr) return NFS4ERR_NOT_ONLY_OP;  // RFC 8881 18.34.3
+    return CheckMountRight(context);  // a refused connection must not get another's callbacks
   }
 
   nfsstat4 Encode(CompoundContext& context, const pb::OperationResult& result,

@@ -3,7 +3,7 @@
 # targets: cluster
 need_guest client 0 || exit
 . "$LAB_SOURCE/tls.sh"
-tls_begin shared
+tls_begin shared --source-ports any  # the tunnels do not sign
 
 for user in 1001 1002; do
   point=$(openefs access-point create shared --path "/home/$user" --user "$user,$user" --owner "$user,$user" --permissions 0750)

@@ -17,7 +17,7 @@ mount_from() {  # ZONE OTHER-ZONE NETWORK
 resolver=\$(realpath -m /etc/resolv.conf)
 [[ \$resolver != /run/* ]] || install -D /dev/null \$resolver
 must mount --bind /run/resolv.conf \$resolver
-echo '$name:/ /mnt/nfs nfs4 nfsvers=4.1,rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2,noresvport,_netdev 0 0' >/run/fstab
+echo '$name:/ /mnt/nfs nfs4 nfsvers=4.1,rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2,_netdev 0 0' >/run/fstab
 always() { for _ in {1..30}; do [[ \$(getent ahostsv4 \$1 | cut -d' ' -f1 | uniq) == \$2 ]] || return; done; }
 until always $name $(address "$1") && mount --fstab /run/fstab /mnt/nfs && grep -qw 'addr=$(address "$1")' /proc/mounts; do
   umount --quiet /mnt/nfs; sleep 1

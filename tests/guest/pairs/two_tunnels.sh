@@ -5,7 +5,7 @@
 need_guest client 0 || exit
 # shellcheck source=/dev/null
 . "$LAB_SOURCE/tls.sh"
-tls_begin volume
+tls_begin volume --source-ports any  # the tunnels do not sign
 point=$(openefs access-point create volume --path /data --user 1001,1001 --owner 1001,1001 --permissions 0750)
 for certificate in first renewed; do
   "$LAB_SOURCE/tools/efs_certificate.py" "$LAB_DIR/tls/key" "$LAB_DIR/tls/$certificate" \

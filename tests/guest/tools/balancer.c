@@ -98,6 +98,7 @@ static int Connect(const char* server, const char* port) {
   struct timeval limit = {.tv_sec = kConnectLimitS}, none = {0};
   int fd = socket(AF_INET, SOCK_STREAM, 0);
   if (fd < 0) Fail("socket");
+  if (bindresvport(fd, NULL) != 0) Fail("bindresvport");  // the file system refuses other ports
   setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);  // of connect, too
   if (connect(fd, (struct sockaddr*)&address, sizeof address) != 0) {
     close(fd);

@@ -259,6 +259,27 @@ TEST_CASE("a balancer passes on clients of addresses that only it has") {
   CHECK(Find(two, "mine") == NFS4ERR_NOENT);
 }
 
+TEST_CASE("behind a balancer, the source port in its header counts") {
+  EfsZone zone(0);
+  zone.Add("fs-1", "192.0.2.11");
+  zone.Edit<pb::EfsFileSystem>(efs_keys::FileSystem(kAccount, "fs-1"), [](pb::EfsFileSystem& fs) {
+    fs.set_source_ports(pb::EfsFileSystem::PRIVILEGED_PORTS);
+  });
+  nfs4::FrontEndOptions options = EfsZone::Options();
+  options.proxy_protocol_from = {*IpRange::Parse("127.0.0.1")};
+  zone.AddFrontEnd(options);
+  Await([&] { return zone.IsAvailable("192.0.2.11"); });
+  const auto exchange_id_from = [&](uint16_t port) {
+    NfsClient client(zone.port());
+    client.rpc().SendBytes(ProxiedFrom("198.51.100.7", "192.0.2.11", "", port));
+    return client.TryMount("client " + std::to_string(port));
+  };
+  CHECK(exchange_id_from(1023) == NFS4_OK);
+  CHECK(exchange_id_from(1024) == NFS4ERR_ACCESS);
+  CHECK(exchange_id_from(0x8001) == NFS4ERR_ACCESS);
+  CHECK(exchange_id_from(0) == NFS4ERR_ACCESS);
+}
+
 TEST_CASE("who listens on all addresses exports nothing at those that wait for a mount target") {
   EfsZone zone(0);
   pb::EfsNetwork network;

@@ -25,8 +25,9 @@ inline std::string AddressBytes(int family, const std::string& text) {
 
 // Of a connection from `client` to `destination`, both IPv4. `more`: what else the balancer says.
 inline std::string ProxiedFrom(const std::string& client, const std::string& destination,
-                               const std::string& more = "") {
-  const std::string ports("\x03\xff\x08\x01", 4);
+                               const std::string& more = "", uint16_t client_port = 1023) {
+  const std::string ports = {static_cast<char>(client_port >> 8), static_cast<char>(client_port), 8,
+                             1};
   return ProxyHeader(
       0x21, 0x11,
       AddressBytes(AF_INET, client) + AddressBytes(AF_INET, destination) + ports + more);
