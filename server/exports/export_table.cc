@@ -550,7 +550,8 @@ std::optional<ExportTable::Destination> ExportTable::FindMountTarget(const std::
   if (!target || target->address_rests()) return std::nullopt;
   const auto fs = FindRecord<pb::EfsFileSystem>(
       records_, efs_keys::FileSystem(target->account(), target->file_system()));
-  if (!fs || fs->fs_id() == 0) return std::nullopt;
+  // A copy inherits its restrictions only when it is complete.
+  if (!fs || fs->fs_id() == 0 || fs->restoring()) return std::nullopt;
   const bool deleted = target->state() == pb::EFS_DELETING || fs->state() == pb::EFS_DELETING;
   if (deleted) return std::nullopt;
   return Destination{*fs, *target};

@@ -64,7 +64,7 @@ class Copy(unittest.TestCase):
             kms.disable_key(KeyId=key)
             dev.wait(lambda: "KeyProblem" in self.json("fs", "describe", "locked"))
         self.dev.restart(lambda: None)
-        self.command("fs", "create", "waiting", "--from", "locked", "--kms-key", other, "--no-wait")
+        self.command("fs", "create", "waiting", "--from", "locked", "--kms-key", other, "--no-wait", "--no-mount-targets")
         dev.wait(lambda: "paused at 0%" in self.command("fs", "describe", "waiting"))
         self.assertIn("is being copied", self.dev.run("fs", "delete", "locked", "--mounted").stderr)
         self.assertEqual(len(self.json("mount-target", "list", "locked")), 3)

@@ -4,6 +4,7 @@
 usage: procedures_test.py OPENEFS_BINARY
 """
 
+import contextlib
 import json
 import os
 import unittest
@@ -24,6 +25,8 @@ class Procedures(unittest.TestCase):
         cls.dev = dev.Dev()
         cls.addClassCleanup(cls.dev.stop)
         cls.efs, cls.ec2 = cls.dev.client("efs"), cls.dev.client("ec2")
+        cls.addClassCleanup(cls.efs.close)
+        cls.addClassCleanup(cls.ec2.close)
         cls.subnets = [each["SubnetId"] for each in cls.ec2.describe_subnets()["Subnets"]]
 
     def command(self, *words):
@@ -70,11 +73,16 @@ class Procedures(unittest.TestCase):
     def await_served(self, fs):
         dev.wait(lambda: self.describe(fs)["LifeCycleState"] == "available")
         dev.wait(lambda: [each["LifeCycleState"] for each in self.targets(fs)] == ["available"] * 3)
-        return self.targets(fs)[0]["IpAddress"]
+        address = self.targets(fs)[0]["IpAddress"]
+        dev.wait(lambda: self.write(address, ANN) != ACCESS)
+        return address
 
     def write(self, address, source):
+        """The answer to a new client's write. A front-end hangs up on those whom no security group admits."""
         try:
-            client = nfs.mount(address, self.dev.nfs_port, source)
+            client = nfs.Client(address, self.dev.nfs_port, source)
+        except ConnectionError:
+            return ACCESS
         except AssertionError as refusal:
             return refusal.args[0]
         with client:
@@ -159,7 +167,8 @@ class Procedures(unittest.TestCase):
     def test_restores_get_mount_targets_and_names_of_their_own(self):
         source = self.create("saved", "--allow", ANN)
         self.command("backup", "create", source)
-        point = self.dev.client("backup").list_recovery_points_by_resource(ResourceArn=self.describe(source)["FileSystemArn"])["RecoveryPoints"][0]
+        with contextlib.closing(self.dev.client("backup")) as backup:
+            [point] = backup.list_recovery_points_by_resource(ResourceArn=self.describe(source)["FileSystemArn"])["RecoveryPoints"]
         members = {"RecoveryPointArn": point["RecoveryPointArn"], "Metadata": {"newFileSystem": "true", "MountTargets": "true"}}
         self.assertEqual(self.dev.request("PUT", "/restore-jobs", members, service="backup", key=self.key_without("CreateMountTarget"))[0], 403)
         for name in "saved-restored", "saved-restored-2":
@@ -176,6 +185,21 @@ class Procedures(unittest.TestCase):
         described, *_, access, lifecycle, _, _ = self.state(copy)
         self.assertEqual((described["DeletionProtection"], described.get("UserGroups"), access["RootSquash"]), (True, None, False))
         self.assertEqual(lifecycle["LifecyclePolicies"], [{"TransitionToIA": "AFTER_30_DAYS"}, {"TransitionToPrimaryStorageClass": "AFTER_1_ACCESS"}])
+
+    def test_a_copy_is_not_served_before_it_is_complete(self):
+        with contextlib.closing(self.dev.client("kms")) as kms:
+            key, other = (kms.create_key()["KeyMetadata"]["KeyId"] for _ in range(2))
+            source = self.create("--kms-key", key, "--allow", ANN)
+            with nfs.mount(self.targets(source)[0]["IpAddress"], self.dev.nfs_port, ANN) as client:
+                dev.wait(lambda: client.write(b"file", bytes(100_000)) == nfs.OK)
+            kms.disable_key(KeyId=key)
+            self.dev.restart(lambda: None)  # forgets the open data key
+            copy = self.create("--from", source, "--kms-key", other, "--no-wait")
+            dev.wait(lambda: self.describe(copy)["Copy"]["Status"] == "PAUSED")
+            dev.wait(lambda: self.targets(copy)[0]["LifeCycleState"] == "available")
+            self.assertEqual([self.write(self.targets(copy)[0]["IpAddress"], each) for each in (ANN, STRANGER)], [ACCESS] * 2)
+        self.command("fs", "delete", copy)
+        self.assertEqual(self.dev.request("GET", f"{EFS}/mount-targets?FileSystemId={copy}")[1].get("MountTargets", []), [])
 
     def test_a_refused_option_refuses_the_whole_command(self):
         fs = self.create("--read-only", "--allow", ANN)
