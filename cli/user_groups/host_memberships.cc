@@ -61,7 +61,7 @@ class MembershipSearch {
     if (const std::optional<std::string> service = UnlistedDirectoryService(listed)) {
       read_.gaps.push_back(absl::StrCat(
           "the directory service (", *service, ") lists no users, so none of them is added; ",
-          "name them, as in --users 50000-59999, --users @staff or --users-from FILE"));
+          "name them, as in --users 50000-59999, --users @research or --users-from FILE"));
     }
   }
 

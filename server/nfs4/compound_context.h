@@ -73,6 +73,9 @@ struct CompoundContext {
   // Of the last PUTFH that was planned: to most OPENs it says which file is meant, with the name.
   uint64_t put_inode = 0;
 
+  // An OPEN of the COMPOUND has granted a delegation.
+  bool has_delegated = false;
+
   // Whether the operation being planned or finished is the COMPOUND's last.
   bool is_last = false;
 

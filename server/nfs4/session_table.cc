@@ -43,7 +43,7 @@ Session::Session(std::string session_id, const Export& exported, uint64_t client
       max_cached_response_bytes(fore.max_cached_response_bytes()),
       max_operations(fore.max_operations()),
       slots(std::min(fore.max_requests(), kMaxSlots)),
-      granted(exported),
+      granted(exported, fresh),
       fresh_(fresh),
       kept_bytes_(std::move(kept_bytes)) {}
 

@@ -4,6 +4,7 @@
 usage: revoked_rights_test.py OPENEFS_BINARY
 """
 
+import contextlib
 import json
 
 import launcher
@@ -43,9 +44,13 @@ class Holder(User):
         while not self.recalled >= set(delegations):
             self.answer(Reader(super().receive_record()))
 
+    def asking(self):
+        """An OPEN of the current file that asks for a delegation."""
+        return u32(18, 0, READ | WANT_READ_DELEGATION, 0) + self.owner + u32(0, 4)
+
     def delegation(self, file):
         def ask():
-            opened = self.call(putfh(file), u32(18, 0, READ | WANT_READ_DELEGATION, 0) + self.owner + u32(0, 4))
+            opened = self.call(putfh(file), self.asking())
             self.close(file, opened.read(16))
             opened.read(24)
             opened.read(4 * opened.take("I"))
@@ -115,7 +120,8 @@ class RevokedRights(Case):
 
     def test_a_client_that_may_not_mount_loses_all_delegations(self):
         delegation = self.client.delegation(self.put("public", 0o644))
-        self.dev.client("efs").put_file_system_policy(FileSystemId=self.fs, Policy=NO_MOUNT)
+        with contextlib.closing(self.dev.client("efs")) as efs:
+            efs.put_file_system_policy(FileSystemId=self.fs, Policy=NO_MOUNT)
         self.client.await_recalls(delegation)
 
     def test_a_change_that_the_front_end_has_not_seen_happen(self):
@@ -138,6 +144,17 @@ class RevokedRights(Case):
         self.client.write(self.file, 0, b"y", opened)
         self.assertEqual(self.client.read(self.file, opened), b"y")
         self.assertEqual(self.client.attributes(unrelated, CHANGE).take("Q"), change)
+
+    def test_a_later_delegation_comes_with_a_change_attribute_that_the_client_has_not_seen(self):
+        def moves_with_grant(file):
+            before = self.client.attributes(file, CHANGE).read()
+            results = self.client.repeat(self.client.request, putfh(file), self.client.asking(), u32(9, 1, 1 << CHANGE))
+            return results[-8:] != before
+        public, early = self.put("public", 0o664), self.put("early", 0o660)
+        self.client.become(BOB).delegation(self.put("first", 0o644))
+        self.assertFalse(moves_with_grant(early))
+        self.remove_ann()
+        self.assertEqual([moves_with_grant(file) for file in (self.file, public)], [True, False])
 
     def test_a_directorys_change_info_agrees_with_its_attribute(self):
         directory = self.other.become(0).mkdir(self.root, "directory")

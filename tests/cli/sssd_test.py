@@ -18,7 +18,7 @@ from home_directories_test import Case
 from waiting import wait_for
 
 ANN, BOB, TWIN, LOCAL_TWIN = 50001, 50002, 50003, 1500
-STAFF, SECRET = 50000, 62000
+RESEARCH, SECRET = 50000, 62000
 PROJECTS = range(60001, 60021)
 SLAPD = """modulepath /usr/lib/ldap
 moduleload back_mdb
@@ -43,11 +43,11 @@ def entries(secret_members):
     """One group's name has a colon, and one member's a comma. `getent` cannot print either group."""
     users = {"ann": ANN, "bob": BOB, "twin": TWIN}
     groups = {gid: (f"project {gid}", list(users)) for gid in PROJECTS}
-    groups |= {STAFF: ("staff", list(users)), SECRET: ("top:secret", secret_members), PROJECTS[0]: ("#sales", [*users, "Doe, J"])}
+    groups |= {RESEARCH: ("research", list(users)), SECRET: ("top:secret", secret_members), PROJECTS[0]: ("#sales", [*users, "Doe, J"])}
     return "\n".join([
         "dn: dc=test\nobjectClass: domain\n",
         *(f"dn: uid={name},dc=test\nobjectClass: account\nobjectClass: posixAccount\ncn: {name}\nuidNumber: {uid}\n"
-          f"gidNumber: {STAFF}\nhomeDirectory: /\n" for name, uid in users.items()),
+          f"gidNumber: {RESEARCH}\nhomeDirectory: /\n" for name, uid in users.items()),
         *(f"dn: gidNumber={gid},dc=test\nobjectClass: posixGroup\ncn: {name}\n" + "".join(f"memberUid: {each}\n" for each in members)
           for gid, (name, members) in groups.items())])
 
@@ -74,7 +74,7 @@ class WithSssd(Case):
             daemon.terminate()
             daemon.wait()
         self.daemons = ()
-        for path in "/run/ldap", "/var/lib/sss":
+        for path in "/run/ldap", "/var/lib/sss/db", "/var/lib/sss/mc":
             shutil.rmtree(path, ignore_errors=True)
 
     def start_directory(self, settings="", secret_members=("ann", "bob")):
@@ -104,8 +104,8 @@ class WithSssd(Case):
         with tempfile.NamedTemporaryFile() as passwd:
             subprocess.run(["getent", "passwd"], stdout=passwd, check=True)
             self.assert_refused("no user of this host's directory", "user-groups", "set", "--passwd", passwd.name, "--group", "/etc/group")
-        self.command("user-groups", "set", "--users", "@staff")
-        self.assertEqual(self.table(), {ANN: [STAFF, *PROJECTS, SECRET], BOB: [STAFF, *PROJECTS, SECRET], TWIN: [STAFF, *PROJECTS]})
+        self.command("user-groups", "set", "--users", "@research")
+        self.assertEqual(self.table(), {ANN: [RESEARCH, *PROJECTS, SECRET], BOB: [RESEARCH, *PROJECTS, SECRET], TWIN: [RESEARCH, *PROJECTS]})
 
         self.start_directory(secret_members=["bob"])
         self.assert_refused("lists no users", "user-groups", "set")
@@ -117,7 +117,7 @@ class WithSssd(Case):
 
     def test_groups_without_members(self):
         self.start_directory("ignore_group_members = true\n")
-        self.assert_refused("'staff' lists no members", "user-groups", "set", "--users", "@staff")
+        self.assert_refused("'research' lists no members", "user-groups", "set", "--users", "@research")
         self.command("user-groups", "set", "--users", "50000-50999")
         self.assertEqual(list(self.table()), [ANN, BOB, TWIN])
 
@@ -126,7 +126,7 @@ class WithSssd(Case):
             passwd.write(f"twin:x:{LOCAL_TWIN}:{LOCAL_TWIN}::/:\n")
         self.start_directory()
         self.assert_refused(f"user {TWIN} is left out.* means uid {LOCAL_TWIN}", "user-groups", "set", "--users", "50000-50009")
-        for options in (), ("--users", "@staff"):
+        for options in (), ("--users", "@research"):
             self.assert_refused(f"user {LOCAL_TWIN} is left out.* add --users {LOCAL_TWIN}", "user-groups", "set", *options)
         self.assertEqual(list(self.table()), [ANN, BOB])
         self.command("user-groups", "set", "--users", str(LOCAL_TWIN))

@@ -6,22 +6,32 @@
 #include "server/nfs4/compound_context.h"
 #include "server/nfs4/export.h"
 #include "server/nfs4/services.h"
+#include "server/nfs4/session_table.h"
 
 namespace openefs::nfs4 {
 
 // `attributes` must outlive it.
+// With a delegation, the client's answers of ACCESS alone decide who opens the file. If they may be
+// outdated, the attribute that comes with the grant is one that the client has not seen.
+inline uint64_t ChangeOffsetOf(const CompoundContext& context, const pb::Attributes& file) {
+  constexpr uint64_t kUnseen = uint64_t{1} << 61;
+  const bool is_doubtful =
+      context.has_delegated && context.session->granted.MayKeepOldAnswers(file.mode(), file.gid());
+  return context.exported->ChangeOffset(metadata::DecidingGid(file.mode(), file.gid())) +
+         (is_doubtful ? kUnseen : 0);
+}
+
 inline AttributeSource SourceOf(const CompoundContext& context, const pb::Attributes& attributes) {
   Services& services = *context.services;
-  return {
-      attributes,
-      services.handles(),
-      context.exported->handle_realm,
-      services.lease_seconds(),
-      context.minor_version,
-      &services.free_space(),
-      context.exported->zone,
-      context.exported->has_lifecycle,
-      context.exported->ChangeOffset(metadata::DecidingGid(attributes.mode(), attributes.gid()))};
+  return {attributes,
+          services.handles(),
+          context.exported->handle_realm,
+          services.lease_seconds(),
+          context.minor_version,
+          &services.free_space(),
+          context.exported->zone,
+          context.exported->has_lifecycle,
+          ChangeOffsetOf(context, attributes)};
 }
 
 }  // namespace openefs::nfs4

@@ -273,6 +273,7 @@ void Open::NoteRefusal(CompoundContext& context) const {
 void Open::EncodeDelegation(CompoundContext& context, const pb::OpenResult& result,
                             xdr::Writer& reply) const {
   if (context.session != nullptr) {
+    context.has_delegated = true;
     context.session->granted.NoteGrant(*context.exported, context.session->has_delegations);
     context.services->sessions().NoteGrant(context.session);
     context.session->asked_for_path = false;
