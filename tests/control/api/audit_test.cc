@@ -202,7 +202,7 @@ TEST_CASE("a flood of refusals is limited, counted, and hides no change", "[api]
 TEST_CASE("the polls of a restricted key are stored once, and counted", "[api][audit]") {
   AuditedApi api;
   const auto poll = [&](const std::string& path) {
-    return api.Send("BOB", "GET /2015-02-01/file-systems/" + path + " HTTP/1.1\n").status;
+    return api.Send("GUEST", "GET /2015-02-01/file-systems/" + path + " HTTP/1.1\n").status;
   };
   for (int minute = 0; minute < 15; ++minute) {
     CHECK(poll(api.fs + "/policy") == 403);
