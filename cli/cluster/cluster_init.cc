@@ -49,6 +49,7 @@
 #include "control/provisioning/bootstrap.h"
 #include "control/provisioning/first_file_system.h"
 #include "control/records/cluster_settings.h"
+#include "control/records/typed_records.h"
 #include "control/resources/client_networks.h"
 #include "control/resources/network.h"
 
@@ -298,7 +299,9 @@ absl::Status SetUpCluster(const InitOptions& options, const RoleConfig& config,
   OPENEFS_RETURN_IF_ERROR(control::SetDefaultsOfNewCluster(client));
   metadata::RecordStore records(&client);
   if (!options.client_networks.empty())
-    OPENEFS_RETURN_IF_ERROR(control::SetClientNetworks(records, options.client_networks));
+    OPENEFS_RETURN_IF_ERROR(control::DecideOrFail(records, [&](control::Draft& draft) {
+      return control::SetClientNetworks(draft, options.client_networks);
+    }));
   const std::string& address = config.metadata_nodes.front().address;
   OPENEFS_RETURN_IF_ERROR(control::TakeMetadataPlace(records, config.az, address, {}).status());
   if (options.hosts > 1) OPENEFS_RETURN_IF_ERROR(control::AwaitHosts(records, options.hosts));

@@ -1,6 +1,5 @@
 // `openefs cluster set`: settings that hold for a whole cluster, at once.
 #include <CLI/CLI.hpp>
-#include <cstdio>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,11 +11,13 @@
 #include "cli/input/command.h"
 #include "cli/input/minutes.h"
 #include "cli/output/report.h"
+#include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/config/api_limits.h"
 #include "common/return_if_error.h"
 #include "control/provisioning/host_access.h"
 #include "control/records/cluster_settings.h"
+#include "control/records/typed_records.h"
 #include "control/resources/client_networks.h"
 #include "metadata/client/client_networks.h"
 #include "metadata/rules.h"
@@ -36,82 +37,73 @@ struct SetOptions {
   std::optional<uint64_t> migrate_after_s;  // 0: never
 };
 
-absl::Status SetRebuildTime(metadata::MetadataClient& client, uint64_t seconds) {
-  if (absl::Status set = control::SetRebuildTime(client, seconds); !set.ok()) return set;
-  std::printf("a data node that is down for %llu s is rebuilt on other nodes\n",
-              static_cast<unsigned long long>(seconds));
-  return absl::OkStatus();
+control::SettingChanges SettingChangesOf(const SetOptions& options) {
+  using ModeLimits = control::SettingChanges::ModeLimits;
+  control::SettingChanges changes{.file_systems_per_account = options.file_systems_per_account,
+                                  .pack_after_s = options.pack_after_s,
+                                  .migrate_after_s = options.migrate_after_s};
+  if (options.throughput_limits == "on") changes.mode_limits = ModeLimits::kOn;
+  if (options.throughput_limits == "off") changes.mode_limits = ModeLimits::kOff;
+  if (options.throughput_limits == "never") changes.mode_limits = ModeLimits::kNever;
+  if (!options.df.empty()) changes.df_usable_space = options.df == "usable";
+  return changes;
 }
 
-absl::Status SetThroughputLimits(metadata::MetadataClient& client, const std::string& on_or_off) {
-  const absl::Status set = control::SetThroughputLimits(client, on_or_off == "on");
-  if (!set.ok()) return set;
-  std::printf("throughput limits are %s for file systems without a setting of their own\n",
-              on_or_off.c_str());
-  return absl::OkStatus();
+absl::Status ChangeRecordedSettings(control::Draft& draft, metadata::MetadataClient& client,
+                                    const SetOptions& options) {
+  if (!options.first_file_system.empty()) {
+    OPENEFS_ASSIGN_OR_RETURN(auto replicas, ConnectToReplicas(options.location));
+    OPENEFS_ASSIGN_OR_RETURN(const auto system, replicas.AwaitSystemGroup());
+    if (system.rules() < metadata::kRulesClosedFirstFileSystem)
+      return absl::FailedPreconditionError("this setting needs `openefs cluster upgrade` first");
+    control::SetFirstFileSystemClosed(draft, options.first_file_system == "closed");
+  }
+  if (!options.client_networks.empty())
+    OPENEFS_RETURN_IF_ERROR(control::SetClientNetworks(draft, options.client_networks));
+  return control::ChangeSettings(draft, client, SettingChangesOf(options));
 }
 
-absl::Status DisableModeLimits(metadata::MetadataClient& client) {
-  if (absl::Status set = control::DisableModeLimits(client); !set.ok()) return set;
-  std::printf("throughput limits are off for all file systems; --highest-mibps still applies\n");
-  return absl::OkStatus();
+void PrintDurations(const SetOptions& options) {
+  if (options.rebuild_after_s) {
+    SafePrintf("a data node that is down for %d s is rebuilt on other nodes\n",
+               *options.rebuild_after_s);
+  }
+  if (options.pack_after_s == 0U) {
+    SafePrintf("small files are no longer packed; those that are packed stay so\n");
+  } else if (options.pack_after_s) {
+    SafePrintf("small files are packed after %d s without use\n", *options.pack_after_s);
+  }
+  if (options.migrate_after_s == 0U) {
+    SafePrintf("file systems no longer migrate to their clients' zone\n");
+  } else if (options.migrate_after_s) {
+    SafePrintf("a file system migrates to its clients' zone after %d s of work from there\n",
+               *options.migrate_after_s);
+  }
 }
 
-absl::Status SetFirstFileSystem(metadata::MetadataClient& client, const ClusterLocation& location,
-                                const std::string& state) {
-  OPENEFS_ASSIGN_OR_RETURN(auto replicas, ConnectToReplicas(location));
-  OPENEFS_ASSIGN_OR_RETURN(const auto system, replicas.AwaitSystemGroup());
-  if (system.rules() < metadata::kRulesClosedFirstFileSystem)
-    return absl::FailedPreconditionError("this setting needs `openefs cluster upgrade` first");
-  OPENEFS_RETURN_IF_ERROR(control::SetFirstFileSystemClosed(client, state == "closed"));
-  std::printf("the first file system is %s at the hosts' own addresses\n", state.c_str());
-  return absl::OkStatus();
-}
-
-absl::Status ChangeClientNetworks(metadata::MetadataClient& client,
-                                  const std::vector<std::string>& networks) {
-  metadata::RecordStore records(&client);
-  OPENEFS_RETURN_IF_ERROR(control::SetClientNetworks(records, networks));
+absl::Status PrintSettings(metadata::RecordStore& records, const SetOptions& options) {
+  PrintDurations(options);
+  if (options.throughput_limits == "never") {
+    SafePrintf("throughput limits are off for all file systems; --highest-mibps still applies\n");
+  } else if (!options.throughput_limits.empty()) {
+    SafePrintf("throughput limits are %s for file systems without a setting of their own\n",
+               options.throughput_limits);
+  }
+  if (!options.first_file_system.empty())
+    SafePrintf("the first file system is %s at the hosts' own addresses\n",
+               options.first_file_system);
+  if (options.file_systems_per_account == 0U) {
+    SafePrintf("each API server's api_limits.file_systems applies\n");
+  } else if (options.file_systems_per_account) {
+    SafePrintf("each account may have %d file systems\n", *options.file_systems_per_account);
+  }
+  if (!options.df.empty()) {
+    SafePrintf("df shows %s\n",
+               options.df == "usable" ? "how much still fits on the disks" : "8 EiB, as on EFS");
+  }
+  if (options.client_networks.empty()) return absl::OkStatus();
   OPENEFS_ASSIGN_OR_RETURN(const auto now, control::ReadClientNetworks(records));
-  std::printf("client networks: %s\n", metadata::NetworksText(now).c_str());
-  return absl::OkStatus();
-}
-
-absl::Status SetFileSystemLimit(metadata::MetadataClient& client, uint32_t count) {
-  OPENEFS_RETURN_IF_ERROR(control::SetFileSystemsPerAccount(client, count));
-  if (count == 0) {
-    std::printf("each API server's api_limits.file_systems applies\n");
-  } else {
-    std::printf("each account may have %u file systems\n", count);
-  }
-  return absl::OkStatus();
-}
-
-absl::Status SetPacking(metadata::MetadataClient& client, uint64_t seconds) {
-  OPENEFS_RETURN_IF_ERROR(control::SetPackAfter(client, seconds));
-  if (seconds == 0) {
-    std::printf("small files are no longer packed; those that are packed stay so\n");
-  } else {
-    std::printf("small files are packed after %llu s without use\n",
-                static_cast<unsigned long long>(seconds));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status SetMigration(metadata::MetadataClient& client, uint64_t seconds) {
-  OPENEFS_RETURN_IF_ERROR(control::SetMigrateAfter(client, seconds));
-  if (seconds == 0) {
-    std::printf("file systems no longer migrate to their clients' zone\n");
-  } else {
-    std::printf("a file system migrates to its clients' zone after %llu s of work from there\n",
-                static_cast<unsigned long long>(seconds));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status SetDfFigure(metadata::MetadataClient& client, bool is_usable) {
-  OPENEFS_RETURN_IF_ERROR(control::SetDfShowsUsableSpace(client, is_usable));
-  std::printf("df shows %s\n", is_usable ? "how much still fits on the disks" : "8 EiB, as on EFS");
+  SafePrintf("client networks: %s\n", metadata::NetworksText(now));
   return absl::OkStatus();
 }
 
@@ -129,34 +121,22 @@ std::string ParseDurationOrNever(std::string& text) {
   return is_valid ? "" : "must be `never` or a duration from 1s to 366d";
 }
 
+// The rebuild time is no record. It is set once the others are known to be accepted, and before
+// they are stored, so that a refusal of any changes nothing.
+absl::Status ChangeCluster(const SetOptions& options) {
+  OPENEFS_ASSIGN_OR_RETURN(const ClusterConnection cluster, ConnectToCluster(options.location));
+  metadata::RecordStore records(cluster.client.get());
+  OPENEFS_RETURN_IF_ERROR(
+      control::DecideOrFail(records, [&](control::Draft& draft) -> absl::Status {
+        OPENEFS_RETURN_IF_ERROR(ChangeRecordedSettings(draft, *cluster.client, options));
+        if (!options.rebuild_after_s || !draft.status().ok()) return draft.status();
+        return control::SetRebuildTime(*cluster.client, *options.rebuild_after_s);
+      }));
+  return PrintSettings(records, options);
+}
+
 int RunSet(const SetOptions& options) {
-  const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
-  absl::Status status = cluster.status();
-  if (status.ok() && options.rebuild_after_s) {
-    status = SetRebuildTime(*cluster->client, *options.rebuild_after_s);
-  }
-  if (status.ok() && !options.throughput_limits.empty()) {
-    status = options.throughput_limits == "never"
-                 ? DisableModeLimits(*cluster->client)
-                 : SetThroughputLimits(*cluster->client, options.throughput_limits);
-  }
-  if (status.ok() && !options.first_file_system.empty()) {
-    status = SetFirstFileSystem(*cluster->client, options.location, options.first_file_system);
-  }
-  if (status.ok() && !options.client_networks.empty()) {
-    status = ChangeClientNetworks(*cluster->client, options.client_networks);
-  }
-  if (status.ok() && options.file_systems_per_account) {
-    status = SetFileSystemLimit(*cluster->client, *options.file_systems_per_account);
-  }
-  if (status.ok() && options.pack_after_s) {
-    status = SetPacking(*cluster->client, *options.pack_after_s);
-  }
-  if (status.ok() && options.migrate_after_s) {
-    status = SetMigration(*cluster->client, *options.migrate_after_s);
-  }
-  if (status.ok() && !options.df.empty())
-    status = SetDfFigure(*cluster->client, options.df == "usable");
+  const absl::Status status = ChangeCluster(options);
   return status.ok() ? 0 : ReportError(status);
 }
 

@@ -147,7 +147,11 @@ class PodAgent {
     if (stored == nullptr) return absl::FailedPreconditionError("the pod's volume was emptied");
     if (stored->config.joins) return EnrolPodDisks(options_.pod, speaker_, *client_);
     OPENEFS_RETURN_IF_ERROR(control::FormatCluster(*client_, speaker_.cluster_id));
-    OPENEFS_RETURN_IF_ERROR(control::SetFirstFileSystemClosed(*client_, true));
+    metadata::RecordStore store(&*client_);
+    OPENEFS_RETURN_IF_ERROR(control::Decide(store, [](control::Draft& draft) {
+      control::SetFirstFileSystemClosed(draft, true);
+      return true;
+    }));
     OPENEFS_RETURN_IF_ERROR(control::SetDefaultsOfNewCluster(*client_));
     OPENEFS_RETURN_IF_ERROR(EnrolPodDisks(options_.pod, speaker_, *client_));
     OPENEFS_ASSIGN_OR_RETURN(const uint32_t hosts, ReadInitialHosts());

@@ -97,18 +97,14 @@ void AddOpenFileSystems(Draft& draft, const std::vector<pb::EfsMountTarget>& tar
 
 }  // namespace
 
-absl::Status SetFirstFileSystemClosed(metadata::MetadataClient& client, bool closed) {
-  metadata::RecordStore records(&client);
-  return Decide(records, [&](Draft& draft) {
-    auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings()).value_or(pb::EfsSettings());
-    settings.set_first_file_system_closed(closed);
-    draft.Put(efs_keys::Settings(), settings);
-    if (auto first = FindFirstFileSystem(draft); first && first->has_inherited_access()) {
-      first->mutable_inherited_access()->set_clients_overridden(!closed);
-      draft.Put(efs_keys::FileSystem(first->account(), first->id()), *first);
-    }
-    return true;
-  });
+void SetFirstFileSystemClosed(Draft& draft, bool closed) {
+  auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings()).value_or(pb::EfsSettings());
+  settings.set_first_file_system_closed(closed);
+  draft.Put(efs_keys::Settings(), settings);
+  if (auto first = FindFirstFileSystem(draft); first && first->has_inherited_access()) {
+    first->mutable_inherited_access()->set_clients_overridden(!closed);
+    draft.Put(efs_keys::FileSystem(first->account(), first->id()), *first);
+  }
 }
 
 absl::StatusOr<std::set<std::string>> FindOpenFileSystems(metadata::RecordStore& records,

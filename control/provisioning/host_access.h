@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "control/records/draft.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/record_store.h"
 #include "proto/efs.pb.h"
@@ -13,7 +14,7 @@
 namespace openefs::control {
 
 // Its mount targets keep working. Front-ends before kRulesClosedFirstFileSystem ignore it.
-absl::Status SetFirstFileSystemClosed(metadata::MetadataClient& client, bool closed);
+void SetFirstFileSystemClosed(Draft& draft, bool closed);
 
 // The ids of those that an anonymous client can mount from an address that nobody has named. It
 // looks at the first file system and the first 10,000 mount targets.

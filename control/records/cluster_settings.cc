@@ -3,34 +3,13 @@
 #include <utility>
 
 #include "common/assign_or_return.h"
-#include "control/records/draft.h"
 #include "control/records/system_client.h"
+#include "control/records/typed_records.h"
 #include "metadata/contract/features.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
-namespace {
-
-absl::Status ChangeSettings(metadata::MetadataClient& client,
-                            absl::FunctionRef<void(pb::EfsSettings&)> change) {
-  metadata::RecordStore records(&client);
-  return Decide(records, [&](Draft& draft) {
-    auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings()).value_or(pb::EfsSettings());
-    change(settings);
-    draft.Put(efs_keys::Settings(), settings);
-    return true;
-  });
-}
-
-absl::Status StoreModeLimits(metadata::MetadataClient& client, bool by_default, bool never) {
-  return ChangeSettings(client, [&](pb::EfsSettings& settings) {
-    settings.set_throughput_limits(by_default);
-    settings.set_no_mode_limits(never);
-  });
-}
-
-}  // namespace
 
 absl::Status SetRebuildTime(metadata::MetadataClient& client, uint64_t seconds) {
   pb::Operation operation;
@@ -42,41 +21,39 @@ absl::Status SetRebuildTime(metadata::MetadataClient& client, uint64_t seconds) 
   return set.status();
 }
 
-absl::Status SetThroughputLimits(metadata::MetadataClient& client, bool enforced) {
-  return StoreModeLimits(client, /*by_default=*/enforced, /*never=*/false);
+absl::Status ChangeSettings(Draft& draft, metadata::MetadataClient& client,
+                            const SettingChanges& changes) {
+  if (changes == SettingChanges()) return absl::OkStatus();
+  auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings()).value_or(pb::EfsSettings());
+  if (changes.mode_limits) {
+    settings.set_throughput_limits(changes.mode_limits == SettingChanges::ModeLimits::kOn);
+    settings.set_no_mode_limits(changes.mode_limits == SettingChanges::ModeLimits::kNever);
+  }
+  if (changes.file_systems_per_account) {
+    OPENEFS_ASSIGN_OR_RETURN(const bool is_upgraded,
+                             HasFeatureVersion(client, metadata::kRulesVolumes));
+    if (!is_upgraded)
+      return absl::FailedPreconditionError("this setting needs `openefs cluster upgrade` first");
+    settings.set_file_systems_per_account(*changes.file_systems_per_account);
+  }
+  // Also before the upgrade is finalized, so that no packing or migration need ever begin.
+  if (changes.pack_after_s) settings.set_pack_after_s(*changes.pack_after_s);
+  if (changes.migrate_after_s) settings.set_migrate_after_s(*changes.migrate_after_s);
+  if (changes.df_usable_space) settings.set_df_usable_space(*changes.df_usable_space);
+  draft.Put(efs_keys::Settings(), settings);
+  return absl::OkStatus();
 }
 
-absl::Status DisableModeLimits(metadata::MetadataClient& client) {
-  return StoreModeLimits(client, /*by_default=*/false, /*never=*/true);
-}
-
-absl::Status SetFileSystemsPerAccount(metadata::MetadataClient& client, uint32_t count) {
-  OPENEFS_ASSIGN_OR_RETURN(const bool is_upgraded,
-                           HasFeatureVersion(client, metadata::kRulesVolumes));
-  if (!is_upgraded)
-    return absl::FailedPreconditionError("this setting needs `openefs cluster upgrade` first");
-  return ChangeSettings(client,
-                        [&](auto& settings) { settings.set_file_systems_per_account(count); });
-}
-
-// Also before the upgrade is finalized, so that packing need never begin.
-absl::Status SetPackAfter(metadata::MetadataClient& client, uint64_t seconds) {
-  return ChangeSettings(client, [&](auto& settings) { settings.set_pack_after_s(seconds); });
-}
-
-// Also before the upgrade is finalized, so that no migration need ever begin.
-absl::Status SetMigrateAfter(metadata::MetadataClient& client, uint64_t seconds) {
-  return ChangeSettings(client, [&](auto& settings) { settings.set_migrate_after_s(seconds); });
-}
-
-absl::Status SetDfShowsUsableSpace(metadata::MetadataClient& client, bool shows) {
-  return ChangeSettings(client, [&](auto& settings) { settings.set_df_usable_space(shows); });
+absl::Status ChangeSettings(metadata::MetadataClient& client, const SettingChanges& changes) {
+  metadata::RecordStore records(&client);
+  return DecideOrFail(records,
+                      [&](Draft& draft) { return ChangeSettings(draft, client, changes); });
 }
 
 absl::Status SetDefaultsOfNewCluster(metadata::MetadataClient& client) {
   OPENEFS_ASSIGN_OR_RETURN(const metadata::Record first,
                            metadata::RecordStore(&client).Read(efs_keys::FirstFileSystem()));
-  return first.revision != 0 ? absl::OkStatus() : SetDfShowsUsableSpace(client, true);
+  return first.revision != 0 ? absl::OkStatus() : ChangeSettings(client, {.df_usable_space = true});
 }
 
 }  // namespace openefs::control

@@ -34,23 +34,20 @@ absl::StatusOr<std::vector<std::string>> ReadClientNetworks(metadata::RecordStor
   return networks;
 }
 
-absl::Status SetClientNetworks(metadata::RecordStore& records,
-                               const std::vector<std::string>& networks) {
+absl::Status SetClientNetworks(Draft& draft, const std::vector<std::string>& networks) {
   if (networks.size() > kMostNamedNetworks) {
     return absl::InvalidArgumentError(
         absl::StrCat("at most ", kMostNamedNetworks, " client networks can be named"));
   }
-  return Decide(records, [&](Draft& draft) {
-    pb::EfsSettings settings = ReadSettings(draft);
-    settings.clear_named_client_networks();
-    for (const std::string& each : networks) {
-      if (each != metadata::kHostNetworks) settings.add_named_client_networks(each);
-    }
-    settings.set_host_networks_excluded(std::ranges::count(networks, metadata::kHostNetworks) == 0);
-    draft.Put(efs_keys::Settings(), settings);
-    if (settings.host_networks_excluded()) draft.Remove(efs_keys::HostNetworks());
-    return true;
-  });
+  pb::EfsSettings settings = ReadSettings(draft);
+  settings.clear_named_client_networks();
+  for (const std::string& each : networks) {
+    if (each != metadata::kHostNetworks) settings.add_named_client_networks(each);
+  }
+  settings.set_host_networks_excluded(std::ranges::count(networks, metadata::kHostNetworks) == 0);
+  draft.Put(efs_keys::Settings(), settings);
+  if (settings.host_networks_excluded()) draft.Remove(efs_keys::HostNetworks());
+  return absl::OkStatus();
 }
 
 }  // namespace openefs::control

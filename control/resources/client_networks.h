@@ -17,7 +17,6 @@ pb::HostNetworks ReadHostNetworks(Draft& draft);
 
 // `networks` has CIDR blocks and perhaps metadata::kHostNetworks. Without that, the hosts' networks
 // are forgotten.
-absl::Status SetClientNetworks(metadata::RecordStore& records,
-                               const std::vector<std::string>& networks);
+absl::Status SetClientNetworks(Draft& draft, const std::vector<std::string>& networks);
 
 }  // namespace openefs::control

@@ -214,6 +214,14 @@ class Procedures(unittest.TestCase):
                 self.assertEqual(self.state(fs), before)
                 self.assertLessEqual(self.everything()[0], all_before[0])
 
+    def test_a_refused_cluster_setting_refuses_the_others(self):
+        first = self.api("GET", f"{OWN}/caller")["FirstFileSystemId"]
+        before = self.state(first)
+        too_many = ",".join(f"10.0.{number}.0/24" for number in range(201))
+        for wrong in ("--client-networks", too_many), ("--rebuild-after", "1s"):
+            self.assertEqual(self.dev.run("cluster", "set", "--first-file-system", "closed", "--throughput-limits", "on", *wrong).returncode, 1)
+            self.assertEqual(self.state(first), before)
+
     def test_a_new_mount_target_admits_no_more_than_the_others(self):
         group, other = self.group(ANN + "/32"), self.group(STRANGER + "/32")
         fs = self.create("--security-group", group)

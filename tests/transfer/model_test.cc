@@ -109,7 +109,7 @@ class History {
   }
 
   void Pack(Volume& volume) {
-    RequireOk(control::SetPackAfter(world_, 1));
+    RequireOk(control::ChangeSettings(world_, {.pack_after_s = 1}));
     world_.names.AdvanceMs(10'000);
     world_.blobs.now_ms += 10'000;
     const auto cluster = control::Cluster({pb::NODE_UP, pb::NODE_UP, pb::NODE_UP}, {});

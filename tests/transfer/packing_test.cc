@@ -211,7 +211,7 @@ TEST_CASE("packing: files stay inline while something is in the way") {
   WriteSmallFiles(fs, 10);
   const pb::ClusterMap healthy = fs.cluster->map();
   pb::ClusterMap& map = *fs.cluster->mutable_map();
-  SECTION("it is turned off") { RequireOk(control::SetPackAfter(fs.world, 0)); }
+  SECTION("it is turned off") { RequireOk(control::ChangeSettings(fs.world, {.pack_after_s = 0})); }
   SECTION("the key is disabled") { fs.has_key = false; }
   SECTION("a data node is down") { map.mutable_data_nodes(0)->set_status(pb::NODE_DOWN); }
   SECTION("the data disks are nearly full") { map.mutable_data_nodes(0)->set_low_space(true); }
@@ -226,7 +226,7 @@ TEST_CASE("packing: files stay inline while something is in the way") {
   CHECK(fs.world.blobs.count() == 0);
   map = healthy;
   fs.has_key = true;
-  RequireOk(control::SetPackAfter(fs.world, 86'400));
+  RequireOk(control::ChangeSettings(fs.world, {.pack_after_s = 86'400}));
   REQUIRE(fs.Pack(0));
   CHECK(InlineFiles(fs) == 0);
 }

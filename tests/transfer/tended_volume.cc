@@ -174,7 +174,7 @@ void TendedVolume::Settle() {
 }
 
 void TendedVolume::EnablePacking() {
-  RequireOk(control::SetPackAfter(world, 60));
+  RequireOk(control::ChangeSettings(world, {.pack_after_s = 60}));
   packs_ = true;
 }
 

@@ -238,7 +238,7 @@ TEST_CASE("a refused copy holds nothing", "[copy]") {
     CHECK(world.Code("CopyFileSystem", world.CopyRequest(of_snapshot)) ==
           "FileSystemLimitExceeded");
   world.RequireSourceFree();
-  REQUIRE(SetFileSystemsPerAccount(world.client, 2).ok());
+  REQUIRE(ChangeSettings(world.client, {.file_systems_per_account = 2}).ok());
   CHECK(world.Code("CopyFileSystem", world.CopyRequest()) == "OK");
   CHECK(world.Code("CreateFileSystem", {{"CreationToken", "third"}}) == "FileSystemLimitExceeded");
 }
