@@ -55,6 +55,7 @@ void MountListeners::AdoptAddedZones(std::map<std::string, metadata::Record>* wa
 void MountListeners::Take(const std::vector<metadata::Record>& news) {
   std::map<std::string, metadata::Record> wanted;
   for (const metadata::Record& record : news) {
+    if (record.key.starts_with(efs_keys::AllFileSystems())) NoteFileSystem(record);
     if (!record.key.starts_with(efs_keys::AllMountTargets())) continue;
     pb::EfsMountTarget target;
     const bool is_active = record.revision != 0 && target.ParseFromString(record.value) &&
@@ -79,6 +80,16 @@ void MountListeners::Take(const std::vector<metadata::Record>& news) {
     } else {
       waiting_[key] = {record, outcome == Outcome::kElsewhere ? now_ms + kElsewhereMs : now_ms};
     }
+  }
+}
+
+void MountListeners::NoteFileSystem(const metadata::Record& record) {
+  pb::EfsFileSystem file_system;
+  const bool exists = record.revision != 0 && file_system.ParseFromString(record.value);
+  if (exists && (file_system.fs_id() == 0 || file_system.restoring())) {
+    unfinished_.insert(record.key);
+  } else {
+    unfinished_.erase(record.key);
   }
 }
 
@@ -148,6 +159,9 @@ MountListeners::Outcome MountListeners::Serve(const metadata::Record& record) {
           {{"mount_target", target.id()}, {"address", address}});
   }
   if (target.state() != pb::EFS_CREATING) return outcome;
+  // Whoever waits for a mount target mounts it at once.
+  if (unfinished_.contains(efs_keys::FileSystem(target.account(), target.file_system())))
+    return Outcome::kAgain;
   return std::max(outcome, SayAvailable(record, std::move(target), listening));
 }
 

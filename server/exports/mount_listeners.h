@@ -51,6 +51,7 @@ class MountListeners {
   };
 
   void AdoptAddedZones(std::map<std::string, metadata::Record>* wanted) ABSL_LOCKS_EXCLUDED(mu_);
+  void NoteFileSystem(const metadata::Record& record);
   void Leave(const std::string& key);
   bool NoteServed(const std::string& key, const pb::EfsMountTarget& target)
       ABSL_LOCKS_EXCLUDED(mu_);
@@ -67,6 +68,8 @@ class MountListeners {
   std::set<std::string> zones_;
   // The mount targets of other zones, by zone and key.
   std::map<std::string, std::map<std::string, metadata::Record>> foreign_;
+
+  std::set<std::string> unfinished_;  // keys of the file systems that cannot be served yet
 
   // By key of the mount target.
   std::map<std::string, Waiting> waiting_;  // not served, or its record does not say so yet

@@ -7,6 +7,7 @@ usage: procedures_test.py OPENEFS_BINARY
 import contextlib
 import json
 import os
+import socket
 import unittest
 import uuid
 
@@ -73,9 +74,7 @@ class Procedures(unittest.TestCase):
     def await_served(self, fs):
         dev.wait(lambda: self.describe(fs)["LifeCycleState"] == "available")
         dev.wait(lambda: [each["LifeCycleState"] for each in self.targets(fs)] == ["available"] * 3)
-        address = self.targets(fs)[0]["IpAddress"]
-        dev.wait(lambda: self.write(address, ANN) != ACCESS)
-        return address
+        return self.targets(fs)[0]["IpAddress"]
 
     def write(self, address, source):
         """The answer to a new client's write. A front-end hangs up on those whom no security group admits."""
@@ -87,6 +86,10 @@ class Procedures(unittest.TestCase):
             return refusal.args[0]
         with client:
             return dev.wait(lambda: [answer for answer in [client.write(b"file", b"x")] if answer != nfs.DELAY])[0]
+
+    def listens(self, address):
+        with socket.socket() as probe:
+            return probe.connect_ex((address, self.dev.nfs_port)) == 0
 
     def assert_refused(self, fs, code, method, path, members=None, **more):
         before = self.state(fs)
@@ -196,7 +199,8 @@ class Procedures(unittest.TestCase):
             self.dev.restart(lambda: None)  # forgets the open data key
             copy = self.create("--from", source, "--kms-key", other, "--no-wait")
             dev.wait(lambda: self.describe(copy)["Copy"]["Status"] == "PAUSED")
-            dev.wait(lambda: self.targets(copy)[0]["LifeCycleState"] == "available")
+            dev.wait(lambda: self.listens(self.targets(copy)[0]["IpAddress"]))
+            self.assertEqual({each["LifeCycleState"] for each in self.targets(copy)}, {"creating"})
             self.assertEqual([self.write(self.targets(copy)[0]["IpAddress"], each) for each in (ANN, STRANGER)], [ACCESS] * 2)
         self.command("fs", "delete", copy)
         self.assertEqual(self.dev.request("GET", f"{EFS}/mount-targets?FileSystemId={copy}")[1].get("MountTargets", []), [])
