@@ -104,7 +104,8 @@ TEST_CASE("a preset of release 0.3.0's console is recognised, and changes alone"
 TEST_CASE("a grant without a right is no preset beside a statement that may give it") {
   const ExportOptions options = ExportOptionsOf(R"({"Statement": [
       {"Effect": "Allow", "Principal": {"AWS": "*"}, "Action": ["elasticfilesystem:ClientMount"],
-       "Resource": "*", "Condition": {"Bool": {"elasticfilesystem:AccessedViaMountTarget": "true"}}},
+       "Resource": "*",
+       "Condition": {"Bool": {"elasticfilesystem:AccessedViaMountTarget": "true"}}},
       {"Effect": "Allow", "Principal": "*", "Action": "elasticfilesystem:ClientWrite"}]})");
   CHECK_FALSE(options.read_only);
   CHECK(options.has_other_statements);

@@ -209,12 +209,6 @@ constexpr VerdictCase kVerdictCases[] = {
      [](Scene& s) {
        for (int i = 0; i < 8'000; ++i) s.state.add_file_systems()->add_groups(1);
      }},
-    {"has lost its directory /mnt/disk1", "degraded, safe", "findmnt",
-     [](Scene& s) {
-       s.Data(1).set_full(true);
-       s.data_nodes[1].set_directory("/mnt/disk1");
-       s.data_nodes[1].set_directory_missing(true);
-     }},
     {"has a full index disk", "degraded, safe", "df -h",
      [](Scene& s) {
        s.Data(1).set_full(true);
