@@ -101,7 +101,7 @@ class ImportedModes {
     }
     if (S_ISLNK(source.st_mode)) return absl::OkStatus();
     ++files_;
-    OPENEFS_ASSIGN_OR_RETURN(const ModeOfAcl wanted, acls_.ModeOf(entry.source, source));
+    OPENEFS_ASSIGN_OR_RETURN(const acl::ModeOfAcl wanted, acls_.ModeOf(entry.source, source));
     // By a descriptor, the file that is compared is the one that gets the mode.
     const control::FileDescriptor file(::open(entry.copy.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
     struct stat copy = {};
@@ -125,7 +125,7 @@ class ImportedModes {
     return absl::OkStatus();
   }
 
-  void ReportAcl(const std::string& path, uint32_t shown, const ModeOfAcl& wanted) {
+  void ReportAcl(const std::string& path, uint32_t shown, const acl::ModeOfAcl& wanted) {
     const bool is_narrowed = wanted.mode != shown;
     if (!is_narrowed && !wanted.has_names && !wanted.is_inherited) return;
     ++with_acls_;

@@ -37,28 +37,30 @@ absl::StatusOr<std::string> ReadAclAttribute(const std::string& path, const char
 
 }  // namespace
 
-absl::StatusOr<ModeOfAcl> SourceAcls::ModeOf(const std::string& path, const struct stat& file) {
-  absl::StatusOr<ModeOfAcl> mode = ReadAcl(path, file);
+absl::StatusOr<acl::ModeOfAcl> SourceAcls::ModeOf(const std::string& path,
+                                                  const struct stat& file) {
+  absl::StatusOr<acl::ModeOfAcl> mode = ReadAcl(path, file);
   if (!assumes_none_ || !absl::IsFailedPrecondition(mode.status())) return mode;
-  return ModeOfAcl{.mode = file.st_mode & ALLPERMS};
+  return acl::ModeOfAcl{.mode = file.st_mode & ALLPERMS};
 }
 
 // Some kernels answer that a file of NFSv4 or SMB has no POSIX ACL, whatever the server has.
-absl::StatusOr<ModeOfAcl> SourceAcls::ReadAcl(const std::string& path, const struct stat& file) {
-  const FileOwnership ownership{file.st_mode, file.st_uid, file.st_gid};
+absl::StatusOr<acl::ModeOfAcl> SourceAcls::ReadAcl(const std::string& path,
+                                                   const struct stat& file) {
+  const acl::FileOwnership ownership{file.st_mode, file.st_uid, file.st_gid};
   const std::string type = TypeOf(file.st_dev);
   if (type == "cifs" || type == "smb3") return AclsAreHidden();
   if (type == "nfs4") {
-    const absl::StatusOr<std::string> acl = ReadAclAttribute(path, "system.nfs4_acl");
-    if (acl.ok()) return ModeOfNfs4Acl(*acl, ownership);
-    return absl::IsNotFound(acl.status()) ? AclsAreHidden() : acl.status();
+    const absl::StatusOr<std::string> bytes = ReadAclAttribute(path, "system.nfs4_acl");
+    if (bytes.ok()) return acl::ModeOfNfs4Acl(*bytes, ownership);
+    return absl::IsNotFound(bytes.status()) ? AclsAreHidden() : bytes.status();
   }
-  ModeOfAcl mode{.mode = file.st_mode & ALLPERMS};
-  const absl::StatusOr<std::string> acl = ReadAclAttribute(path, "system.posix_acl_access");
-  if (acl.ok()) {
-    OPENEFS_ASSIGN_OR_RETURN(mode, ModeOfPosixAcl(*acl, ownership));
-  } else if (!absl::IsNotFound(acl.status())) {
-    return acl.status();
+  acl::ModeOfAcl mode{.mode = file.st_mode & ALLPERMS};
+  const absl::StatusOr<std::string> bytes = ReadAclAttribute(path, "system.posix_acl_access");
+  if (bytes.ok()) {
+    OPENEFS_ASSIGN_OR_RETURN(mode, acl::ModeOfPosixAcl(*bytes, ownership));
+  } else if (!absl::IsNotFound(bytes.status())) {
+    return bytes.status();
   }
   mode.is_inherited =
       S_ISDIR(file.st_mode) && ReadAclAttribute(path, "system.posix_acl_default").ok();

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "cli/import/acl_modes.h"
 #include "common/mutex.h"
+#include "server/acl/acl_modes.h"
 
 namespace openefs::cli {
 
@@ -19,10 +19,10 @@ class SourceAcls {
 
   // `file` is what lstat says of `path`. FAILED_PRECONDITION: its file system shows no ACLs, but
   // may enforce them, as a server does for a mount with `noacl`.
-  absl::StatusOr<ModeOfAcl> ModeOf(const std::string& path, const struct stat& file);
+  absl::StatusOr<acl::ModeOfAcl> ModeOf(const std::string& path, const struct stat& file);
 
  private:
-  absl::StatusOr<ModeOfAcl> ReadAcl(const std::string& path, const struct stat& file);
+  absl::StatusOr<acl::ModeOfAcl> ReadAcl(const std::string& path, const struct stat& file);
   // As `mount -t` has it. Empty: the device is not a mount's, as with a btrfs subvolume.
   std::string TypeOf(dev_t device) ABSL_LOCKS_EXCLUDED(mu_);
 

@@ -1,6 +1,6 @@
 // NFSv4 ACLs that no Linux server has. tests/cli/import_modes_test.py checks POSIX ACLs against the
 // kernel.
-#include "cli/import/acl_modes.h"
+#include "server/acl/acl_modes.h"
 
 #include <arpa/inet.h>
 #include <sys/stat.h>
@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace openefs::cli {
+namespace openefs::acl {
 namespace {
 
 constexpr uint32_t kAllow = 0;
@@ -79,4 +79,4 @@ TEST_CASE("an ACL that is cut short gives no mode") {
 }
 
 }  // namespace
-}  // namespace openefs::cli
+}  // namespace openefs::acl

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace openefs::cli {
+namespace openefs::acl {
 
 struct FileOwnership {
   uint32_t mode = 0;  // with the type, as stat(2) gives it
@@ -28,4 +28,4 @@ absl::StatusOr<ModeOfAcl> ModeOfPosixAcl(std::string_view acl, const FileOwnersh
 // From system.nfs4_acl.
 absl::StatusOr<ModeOfAcl> ModeOfNfs4Acl(std::string_view acl, const FileOwnership& file);
 
-}  // namespace openefs::cli
+}  // namespace openefs::acl

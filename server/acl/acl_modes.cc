@@ -1,4 +1,4 @@
-#include "cli/import/acl_modes.h"
+#include "server/acl/acl_modes.h"
 
 #include <endian.h>
 #include <linux/posix_acl.h>
@@ -11,7 +11,7 @@
 #include "common/buffer.h"
 #include "server/xdr/xdr.h"
 
-namespace openefs::cli {
+namespace openefs::acl {
 namespace {
 
 absl::Status UnknownAclForm() { return absl::InvalidArgumentError("its ACL has an unknown form"); }
@@ -104,4 +104,4 @@ absl::StatusOr<ModeOfAcl> ModeOfNfs4Acl(std::string_view acl, const FileOwnershi
   return result;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs::acl
