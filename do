@@ -18,7 +18,7 @@ libraries=(
 packages=("${tools[@]}" "${libraries[@]}" libcli11-dev catch2 'libclang-rt-dev (>= 1:16) | libclang-rt-16-dev')
 # What the tests with a real Linux client, with clients of the API and with a browser need besides.
 test_packages=(
-  user-mode-linux nfs-common iproute2 nftables tcpdump kmod git make fio rsync attr sqlite3 python3 python3-boto3 awscli stunnel4 openssl
+  user-mode-linux nfs-common iproute2 nftables tcpdump kmod git make fio rsync attr sqlite3 python3 python3-boto3 awscli stunnel4 openssl curl
   chromium chromium-driver python3-selenium python3-cbor2 python3-dnspython python3-grpcio python3-protobuf python3-yaml
   systemd procps libarchive-tools qemu-utils
 )

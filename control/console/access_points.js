@@ -1,8 +1,9 @@
 // Access points: directories of a file system that look like one of their own.
 import { several } from './format.js';
 import { useLive } from './live.js';
-import { addressesOf, efsCommand } from './mount_commands.js';
-import { Copyable, Field, FormDialog, Problem } from './parts.js';
+import { addressesOf, efsCommand, nfsCommand } from './mount_commands.js';
+import { DeleteTargetButton } from './mount_targets.js';
+import { ConfirmButton, Copyable, DialogButton, Field, FormDialog, Problem } from './parts.js';
 import { newToken } from './token.js';
 import { html, useState } from './vendor/preact.js';
 
@@ -28,19 +29,16 @@ function CreateDialog({ api, id, reload, close }) {
     change: (value) => setValues({ ...values, [name]: value }),
   });
   const submit = async () => {
-    await api
-      .createAccessPoint({ ClientToken: token, FileSystemId: id, ...membersOf(values) })
-      .catch((error) => {
-        if (error.code !== 'AccessPointAlreadyExists') throw error;
-      });
-    reload();
+    if (values.gid !== '' && values.uid === '') throw new Error('A group id needs a user id. Give both, or neither.');
+    await api.createAccessPoint({ ClientToken: token, FileSystemId: id, ...membersOf(values) }).then(reload);
   };
   return html`
     <${FormDialog} title="Create an access point" action="Create" submit=${submit} close=${close}>
-      <${Field} label="Name" ...${field('name')} maxlength="256" autocomplete="off" autofocus />
+      <${Field} label="Name" ...${field('name')} member="Tags[0].Value" maxlength="256" autocomplete="off" autofocus />
       <${Field}
         label="Directory"
         ...${field('path')}
+        member="RootDirectory.Path"
         hint="Clients see it as /. It is made when it is first mounted, if it is missing."
         required
       />
@@ -66,32 +64,33 @@ function CreateDialog({ api, id, reload, close }) {
   `;
 }
 
-function DeleteDialog({ api, point, own, reload, close }) {
-  const submit = async () => {
-    for (const target of own) await api.deleteMountTarget(target.MountTargetId);
-    await api.deleteAccessPoint(point.AccessPointId).catch((error) => {
-      if (error.code !== 'AccessPointNotFound') throw error;
-    });
-    reload();
-  };
+function DeleteButton({ api, point, own, reload }) {
+  const submit = () => api.deleteAccessPoint(point.AccessPointId).then(reload);
   return html`
-    <${FormDialog}
-      title="Delete the access point ${point.Name || point.AccessPointId}?"
-      action="Delete"
-      dangerous
-      submit=${submit}
-      close=${close}
-    >
-      <p>Its files stay. Who has mounted through it goes on until his connection ends.</p>
-      ${
-        own.length > 0 &&
-        html`<p>Its own addresses go with it: ${own.flatMap(addressesOf).join(', ')}.</p>`
-      }
+    <${ConfirmButton} label="Delete" about="the access point ${point.Name || point.AccessPointId}" submit=${submit}>
+      <p>Its files stay. Clients that have mounted ${point.AccessPointId} are cut off.</p>
+      ${own.length > 0 && html`<p>Its own addresses go with it: ${own.flatMap(addressesOf).join(', ')}.</p>`}
     <//>
   `;
 }
 
-function Point({ point, address, remove }) {
+function OwnTarget({ api, caller, target, reload }) {
+  const command = (address) => html`
+    <${Copyable}
+      text=${nfsCommand(address, caller.NfsPort, false, target.AccessPointId)}
+      what="the command for ${address}"
+    />
+  `;
+  return html`
+    <div class="zone-line">
+      <span class="zone">${target.AvailabilityZoneName}</span>
+      <div class="commands">${addressesOf(target).map(command)}</div>
+      <${DeleteTargetButton} ...${{ api, target, reload }} />
+    </div>
+  `;
+}
+
+function Point({ point, address, own, ...common }) {
   const user = point.PosixUser;
   const name = point.Name || point.AccessPointId;
   return html`
@@ -103,29 +102,22 @@ function Point({ point, address, remove }) {
           <code>${point.RootDirectory.Path}</code>
           ${user ? `as user ${user.Uid}, group ${user.Gid}` : 'with their own identity'}
         </span>
-        <button
-          type="button"
-          class="small"
-          aria-label="Delete the access point ${name}"
-          onClick=${remove}
-        >
-          Delete
-        </button>
+        <${DeleteButton} point=${point} own=${own} ...${common} />
       </div>
       ${
         address &&
         html`<${Copyable}
-          text=${efsCommand(point.FileSystemId, address, point.AccessPointId)}
+          text=${efsCommand(common.fileSystem, address, point.AccessPointId)}
           what="the command for ${name}"
         />`
       }
+      ${own.map((target) => html`<${OwnTarget} key=${target.MountTargetId} target=${target} ...${common} />`)}
     </li>
   `;
 }
 
-export function AccessPoints({ api, id, targets }) {
+export function AccessPoints({ api, caller, id, fileSystem, targets, reload: reloadPage }) {
   const [pages, setPages] = useState(1);
-  const [dialog, setDialog] = useState(null);
   const list = useLive(
     () => api.accessPoints(id, pages),
     () => EVERY_MS,
@@ -134,15 +126,14 @@ export function AccessPoints({ api, id, targets }) {
   const [address] = targets
     .filter((target) => target.LifeCycleState === 'available' && !target.AccessPointId)
     .flatMap(addressesOf);
-  const common = { api, id, reload: list.reload, close: () => setDialog(null) };
+  const reload = () => Promise.all([list.reload(), reloadPage()]);
+  const common = { api, caller, id, fileSystem, reload };
   const points = list.data?.all;
   return html`
     <section aria-labelledby="access-points">
       <header class="title">
         <h2 id="access-points">Access points</h2>
-        <button type="button" onClick=${() => setDialog(html`<${CreateDialog} ...${common} />`)}>
-          Create access point
-        </button>
+        <${DialogButton} label="Create access point" dialog=${CreateDialog} ...${common} />
       </header>
       <${Problem} error=${list.error} />
       ${
@@ -154,14 +145,7 @@ export function AccessPoints({ api, id, targets }) {
         html`<ul class="panel rows">
           ${points.map((point) => {
             const own = targets.filter((target) => target.AccessPointId === point.AccessPointId);
-            const remove = () =>
-              setDialog(html`<${DeleteDialog} ...${common} point=${point} own=${own} />`);
-            return html`<${Point}
-              key=${point.AccessPointId}
-              point=${point}
-              address=${address}
-              remove=${remove}
-            />`;
+            return html`<${Point} key=${point.AccessPointId} ...${{ point, address, own }} ...${common} />`;
           })}
         </ul>`
       }
@@ -171,7 +155,6 @@ export function AccessPoints({ api, id, targets }) {
           Show more than ${several(points.length, 'access point')}
         </button>`
       }
-      ${dialog}
     </section>
   `;
 }

@@ -77,10 +77,11 @@ function Figure({ label, values, show }) {
 
 export function Activity({ activity }) {
   const points = activity.data?.points;
+  if (activity.error) return html`<${Problem} error=${activity.error} />`;
   if (activity.data === null) {
     return html`<p class="note">Throughput and latency are not known yet.</p>`;
   }
-  if (!points) return html`<${Problem} error=${activity.error} />`;
+  if (!points) return null;
   const values = (name) => points.map((point) => point[name]);
   return html`
     <section aria-label="Activity of the last two minutes">

@@ -16,12 +16,28 @@ const LOOKUP_EVENTS = {
 };
 const TRIES = 4; // of a request that changes something
 const PAGE = 100;
+// A server that hangs keeps its connections open, so only a time limit shows that it is gone.
+const READ_MS = 15_000;
+const SLOW_MS = 60_000; // for changes and searches
+const SEARCH = { limitMs: SLOW_MS };
+
+// CloudTrail and CloudWatch send these with the status 400.
+const DENIALS = ['AccessDeniedException', 'InvalidSignatureException', 'UnrecognizedClientException'];
 
 export class ApiError extends Error {
   /** `status` 0: no answer came. */
   constructor(status, code, message, members = {}) {
     super(message);
     Object.assign(this, { status, code, members });
+  }
+
+  /** The same request may succeed later. If it was a change, it may have been made. */
+  get isPassing() {
+    return this.status === 0 || this.status >= 500;
+  }
+
+  get isDenial() {
+    return this.status === 403 || DENIALS.includes(this.code);
   }
 }
 
@@ -30,12 +46,12 @@ const MESSAGES = {
   UnrecognizedClientException: 'There is no access key with this id, or it is disabled.',
   InvalidSignatureException: 'The secret does not belong to this access key.',
 };
-const NOT_NOW = 'The cluster does not answer for the moment. This page keeps trying.';
-const NO_ANSWER = new ApiError(
-  0,
-  'NoAnswer',
-  'The server does not answer. This page keeps trying.',
-);
+const NOT_NOW = 'The cluster does not answer for the moment.';
+const MAYBE_MADE = 'The change may have been made. Check that before you try again.';
+
+function noAnswer() {
+  throw new ApiError(0, 'NoAnswer', 'The server does not answer.');
+}
 
 const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 
@@ -64,9 +80,9 @@ async function errorOf(response) {
   return new ApiError(response.status, code, message, members);
 }
 
-/** For `catch`: an error with this code is an expected outcome, and becomes null. */
-const nullIf = (code) => (error) => {
-  if (error.code !== code) throw error;
+/** For `catch`: an error with one of these codes is an expected outcome, and becomes null. */
+const nullIf = (...codes) => (error) => {
+  if (!codes.includes(error.code)) throw error;
   return null;
 };
 
@@ -81,7 +97,7 @@ export class Api {
 
   nowMs = () => Date.now() + this.#clockAheadMs;
 
-  async #send(method, path, query, body = '', { service = SERVICE, fields } = {}) {
+  async #send(method, path, query, body = '', { service = SERVICE, fields, limitMs = READ_MS } = {}) {
     const sent = { ...fields, 'x-amz-date': timeText(new Date(this.nowMs())) };
     const text = typeof body === 'string' ? body : JSON.stringify(body);
     const request = { method, path, query, headers: { ...sent, host: location.host }, body: text };
@@ -93,15 +109,14 @@ export class Api {
       body: request.body || undefined,
       cache: 'no-store',
       credentials: 'omit',
-    }).catch(() => {
-      throw NO_ANSWER;
-    });
+      signal: AbortSignal.timeout(limitMs),
+    }).catch(noAnswer);
   }
 
   // A request whose time is too far from the server's is signed again with that one.
   async #ask(...request) {
     const response = await this.#send(...request);
-    if (response.ok) return bodyOf(response);
+    if (response.ok) return bodyOf(response).catch(noAnswer);
     const error = await errorOf(response);
     const aheadMs = Date.parse(response.headers.get('date')) - Date.now();
     const wrongClock =
@@ -113,12 +128,17 @@ export class Api {
 
   /** Changes may be asked for again: each has a token or names what it changes. */
   async #change(method, path, body, { query = {}, ...options } = {}) {
+    const endMs = performance.now() + SLOW_MS;
     for (let attempt = 1; ; ++attempt) {
       try {
-        return await this.#ask(method, path, query, body, options);
+        return await this.#ask(method, path, query, body, { ...options, limitMs: SLOW_MS });
       } catch (error) {
-        const passing = error.status === 0 || error.status >= 500;
-        if (!passing || attempt === TRIES) throw error;
+        if (attempt === 1 && !error.isPassing) throw error;
+        // An earlier attempt has deleted it, and its answer got lost.
+        if (method === 'DELETE' && error.status === 404) return null;
+        if (!error.isPassing || attempt === TRIES || performance.now() > endMs) {
+          throw new ApiError(error.status, error.code, `${error.message} ${MAYBE_MADE}`, error.members);
+        }
         await pause(300 * 2 ** attempt);
       }
     }
@@ -147,9 +167,12 @@ export class Api {
   clients = (id) => this.#ask('GET', `${OWN}/clients`, id ? { FileSystemId: id } : {});
   activity = (id) => this.#ask('GET', `${OWN}/activity`, { FileSystemId: id });
   access = (id) => this.#ask('GET', `${OWN}/file-systems/${id}/access`, {});
+  putAccess = (id, presets) => this.#change('PUT', `${OWN}/file-systems/${id}/access`, presets);
+  putSourcePorts = (id, ports) =>
+    this.#change('PUT', `${OWN}/file-systems/${id}/source-ports`, { SourcePorts: ports });
   meter = (id) => this.#ask('GET', `${OWN}/file-systems/${id}/meter`, {});
 
-  fileSystems = async () => (await this.#list('/file-systems', 'FileSystems', {})).all;
+  fileSystems = async () => (await this.#list('/file-systems', 'FileSystems', { WithZones: true })).all;
   fileSystem = async (id) =>
     (await this.#ask('GET', `${EFS}/file-systems`, { FileSystemId: id })).FileSystems[0];
   createFileSystem = (name, token, members) =>
@@ -158,8 +181,10 @@ export class Api {
     this.#create(`${OWN}/file-systems/${source}/copies`, name, token, members);
   #create = (path, name, token, members) =>
     this.#change('POST', path, {
+      MountTargets: {},
       ...members,
       BackupByDefault: true,
+      UniqueName: true,
       CreationToken: token,
       Tags: name ? [{ Key: 'Name', Value: name }] : [],
     }).catch((error) => {
@@ -175,31 +200,33 @@ export class Api {
   putDeletionProtection = (id, on) =>
     this.#change('PUT', `${OWN}/file-systems/${id}/deletion-protection`, { DeletionProtection: on });
   putFileAudit = (id, members) => this.#change('PUT', `${OWN}/file-systems/${id}/file-audit`, members);
-  fileEvents = (id, query) => this.#ask('GET', `${OWN}/file-systems/${id}/file-events`, query);
+  fileEvents = (id, query) => this.#ask('GET', `${OWN}/file-systems/${id}/file-events`, query, '', SEARCH);
   deleteFileSystem = (id, evenIfMounted) =>
     this.#change('DELETE', `${EFS}/file-systems/${id}`, '', {
-      query: evenIfMounted ? { EvenIfMounted: true } : {},
+      query: { WithMountTargets: true, ...(evenIfMounted && { EvenIfMounted: true }) },
     });
 
   mountTargets = async (id) => {
     const query = { FileSystemId: id, WithAccessPoints: true, WithEmptySourceGroups: true };
     return (await this.#list('/mount-targets', 'MountTargets', query)).all;
   };
-  createMountTarget = (id, subnet, type) =>
-    this.#change('POST', `${EFS}/mount-targets`, { FileSystemId: id, SubnetId: subnet, IpAddressType: type }).catch(
-      nullIf('MountTargetConflict'),
-    );
+  createMountTarget = (members) =>
+    this.#change('POST', `${EFS}/mount-targets`, members).catch(nullIf('MountTargetConflict'));
   deleteMountTarget = (id) =>
     this.#change('DELETE', `${EFS}/mount-targets/${id}`).catch(nullIf('MountTargetNotFound'));
 
   /** A file system may have 10,000: as many pages as somebody wants to see. */
   accessPoints = (id, pages) =>
     this.#list('/access-points', 'AccessPoints', { FileSystemId: id }, pages);
-  createAccessPoint = (members) => this.#change('POST', `${EFS}/access-points`, members);
-  deleteAccessPoint = (id) => this.#change('DELETE', `${EFS}/access-points/${id}`);
+  createAccessPoint = (members) =>
+    this.#change('POST', `${EFS}/access-points`, members).catch(nullIf('AccessPointAlreadyExists'));
+  deleteAccessPoint = (id) =>
+    this.#change('DELETE', `${EFS}/access-points/${id}`, '', { query: { WithMountTargets: true } }).catch(
+      nullIf('AccessPointNotFound'),
+    );
 
   metricData = (members) => this.#ask('POST', '/', {}, members, METRIC_DATA);
-  auditEvents = (members) => this.#ask('POST', '/', {}, members, LOOKUP_EVENTS);
+  auditEvents = (members) => this.#ask('POST', '/', {}, members, { ...LOOKUP_EVENTS, ...SEARCH });
 
   policy = (id) =>
     this.#ask('GET', `${EFS}/file-systems/${id}/policy`, {}).catch(nullIf('PolicyNotFound'));
@@ -207,23 +234,31 @@ export class Api {
     this.#change('PUT', `${EFS}/file-systems/${id}/policy`, { Policy: text });
   deletePolicy = (id) => this.#change('DELETE', `${EFS}/file-systems/${id}/policy`);
 
-  tag = (id, tag) => this.#change('POST', `${EFS}/resource-tags/${id}`, { Tags: [tag] });
+  tag = (id, tag, keepsExisting = false) =>
+    this.#change('POST', `${EFS}/resource-tags/${id}`, { Tags: [tag], UniqueName: true, KeepExisting: keepsExisting });
   untag = (id, key) =>
     this.#change('DELETE', `${EFS}/resource-tags/${id}`, '', { query: { tagKeys: key } });
 
-  ec2 = (action, members) =>
-    this.#ask('POST', '/', {}, encodeQuery({ Action: action, ...members }), EC2);
-  async ec2List(action, items) {
+  #ec2Change = (action, members) =>
+    this.#change('POST', '/', encodeQuery({ Action: action, ...members }), EC2);
+  createGroup = (name) =>
+    this.#ec2Change('CreateSecurityGroup', { GroupName: name, GroupDescription: name });
+  deleteGroup = (id) => this.#ec2Change('DeleteSecurityGroup', { GroupId: id });
+  addRule = (members) => this.#ec2Change('AuthorizeSecurityGroupIngress', members);
+  removeRule = (group, id) =>
+    this.#ec2Change('RevokeSecurityGroupIngress', { GroupId: group, 'SecurityGroupRuleId.1': id });
+  groups = () => this.#ec2List('DescribeSecurityGroups', 'securityGroupInfo');
+  rules = () => this.#ec2List('DescribeSecurityGroupRules', 'securityGroupRuleSet');
+  async #ec2List(action, items) {
     const all = [];
     for (let next = {}; next; ) {
-      const answer = await this.ec2(action, next);
+      const answer = await this.#ask('POST', '/', {}, encodeQuery({ Action: action, ...next }), EC2);
       all.push(...(answer[items] ?? []));
       next = answer.nextToken && { NextToken: answer.nextToken };
     }
     return all;
   }
-  groupsOfTarget = async (id) =>
-    (await this.#ask('GET', `${EFS}/mount-targets/${id}/security-groups`, {})).SecurityGroups;
+  groupsOfTarget = (id) => this.#ask('GET', `${EFS}/mount-targets/${id}/security-groups`, {});
   setGroupsOfTarget = (id, groups) =>
     this.#change('PUT', `${EFS}/mount-targets/${id}/security-groups`, { SecurityGroups: groups });
   groupMembers = async (id) =>
@@ -257,7 +292,7 @@ export class Api {
   recoveryPoints = (arn) =>
     this.#backupList(`/resources/${encode(arn)}/recovery-points`, 'RecoveryPoints');
   recoveryPointFiles = (members) =>
-    this.#ask('POST', `${OWN}/recovery-point-files`, {}, members, BACKUP);
+    this.#ask('POST', `${OWN}/recovery-point-files`, {}, members, { ...BACKUP, ...SEARCH });
   // The newest of the account.
   backupJobs = async () => (await this.#ask('GET', '/backup-jobs', {}, '', BACKUP)).BackupJobs;
   restoreJobs = async () => (await this.#ask('GET', '/restore-jobs', {}, '', BACKUP)).RestoreJobs;
@@ -296,19 +331,25 @@ export class Api {
       ReplicationOverwriteProtection: on ? 'ENABLED' : 'DISABLED',
     });
 
-  locks = (id, query) => this.#ask('GET', `${OWN}/file-systems/${id}/locks`, query);
+  locks = (id, query) => this.#ask('GET', `${OWN}/file-systems/${id}/locks`, query, '', SEARCH);
   nfsClients = (id, query) => this.#ask('GET', `${OWN}/file-systems/${id}/nfs-clients`, query);
   evictClient = (id, client) =>
     this.#change('DELETE', `${OWN}/file-systems/${id}/nfs-clients/${client}`).catch(
       nullIf('ClientNotFound'),
     );
 
-  quotas = (id, query) => this.#ask('GET', `${OWN}/file-systems/${id}/quotas`, query);
+  quotas = (id, query) => this.#ask('GET', `${OWN}/file-systems/${id}/quotas`, query, '', SEARCH);
+  /** Null if `subject` has none, or does not exist. */
+  quota = (id, subject) =>
+    this.quotas(id, subject).then(
+      (answer) => answer.Quotas[0],
+      nullIf('QuotaNotFound', 'DirectoryNotFound', 'AccessPointNotFound'),
+    );
   putQuota = (id, members) => this.#change('PUT', `${OWN}/file-systems/${id}/quotas`, members);
   deleteQuota = (id, quota) =>
     this.#change('DELETE', `${OWN}/file-systems/${id}/quotas`, '', { query: { QuotaId: quota } });
   putDefaultQuota = (id, members) =>
-    this.#change('PUT', `${OWN}/file-systems/${id}/default-quotas`, members);
+    this.#change('PUT', `${OWN}/file-systems/${id}/default-quotas`, { ...members, KeepKind: true });
   deleteDefaultQuota = (id, directory) =>
     this.#change('DELETE', `${OWN}/file-systems/${id}/default-quotas`, '', {
       query: { Directory: directory },

@@ -15,7 +15,7 @@ const resourcesOf = ({ Resources: resources, record }) =>
     ({ ResourceName: id }, i) =>
       html`<div>
         <span class=${id.length > LONGEST_UNBROKEN_ID ? '' : 'unbroken'}>${printable(id)}</span>${' '}
-        ${printable(record.resources[i].name)}
+        <span class="any-length">${printable(record.resources[i].name)}</span>
       </div>`,
   );
 
@@ -48,8 +48,15 @@ const COLUMNS = [
   ['Result', ({ record }) => html`<${Result} ...${record} />`],
 ];
 
+// By CloudTrail's name of the attribute.
+const FILTERS = {
+  ResourceName: { id: 'resource', label: 'Resource', placeholder: 'An id or a name' },
+  Username: { id: 'user', label: 'User' },
+  EventName: { id: 'event', label: 'Event', placeholder: 'Such as DeleteFileSystem' },
+};
+
 export function AuditLog({ api }) {
-  const [typed, setTyped] = useState('');
+  const [typed, setTyped] = useState({});
   const [query, setQuery] = useState({});
   const { data, error } = useLive(
     () => api.auditEvents(query),
@@ -58,23 +65,23 @@ export function AuditLog({ api }) {
   );
   const search = (event) => {
     event.preventDefault();
-    const attribute = { AttributeKey: 'ResourceName', AttributeValue: typed.trim() };
-    setQuery(typed.trim() ? { LookupAttributes: [attribute] } : {});
+    const attributes = Object.entries(typed)
+      .map(([key, text]) => ({ AttributeKey: key, AttributeValue: text.trim() }))
+      .filter((attribute) => attribute.AttributeValue);
+    setQuery({ LookupAttributes: attributes });
   };
+  const filter = ([key, look]) => html`
+    <${Field} ...${look} value=${typed[key] ?? ''} change=${(text) => setTyped({ ...typed, [key]: text })} />
+  `;
   const turnTo = (label, token) =>
     html`<button type="button" onClick=${() => setQuery({ ...query, NextToken: token })}>${label}</button>`;
   const actions = [query.NextToken && turnTo('Newest'), data?.NextToken && turnTo('Older', data.NextToken)];
   return html`
     <header class="title"><h1 tabindex="-1">Audit log</h1></header>
     <${Section} title="Events" actions=${actions}>
-      <form role="search" onSubmit=${search}>
-        <${Field}
-          label="Resource"
-          hint="An id or a name. Press Enter to search."
-          id="resource"
-          value=${typed}
-          change=${setTyped}
-        />
+      <form role="search" class="filters" onSubmit=${search}>
+        ${Object.entries(FILTERS).map(filter)}
+        <button type="submit">Search</button>
       </form>
       <${Problem} error=${error} />
       <div class="whole-words">

@@ -14,6 +14,7 @@ import {
   State,
   Table,
 } from './parts.js';
+import { PRIVILEGED } from './source_ports.js';
 import { newToken } from './token.js';
 import { html, useState } from './vendor/preact.js';
 
@@ -86,7 +87,7 @@ function BackupDialog({ api, id, reload, close }) {
     Lifecycle: days ? { DeleteAfterDays: Number(days) } : undefined,
   };
   const submit = () => api.startBackup(members).then(reload);
-  const field = { id: 'days', type: 'number', min: 1, hint: 'Empty: until it is deleted.' };
+  const field = { id: 'days', member: 'Lifecycle.DeleteAfterDays', type: 'number', min: 1, hint: 'Empty: until it is deleted.' };
   return html`
     <${FormDialog} title="Back up now" action="Start" ...${{ submit, close }}>
       <${Field} label="Days to keep it" value=${days} change=${setDays} ...${field} />
@@ -102,7 +103,7 @@ function RestoreDialog({ api, id, point, chosenPath = '', reload, close }) {
     RecoveryPointArn: point.RecoveryPointArn,
     IdempotencyToken: token,
     Metadata: {
-      ...(intoSource ? { 'file-system-id': id } : { newFileSystem: 'true' }),
+      ...(intoSource ? { 'file-system-id': id } : { newFileSystem: 'true', MountTargets: 'true', SourcePorts: PRIVILEGED }),
       ItemsToRestore: JSON.stringify(path ? [path] : []),
     },
   };
@@ -110,12 +111,12 @@ function RestoreDialog({ api, id, point, chosenPath = '', reload, close }) {
   const title = `Restore the backup of ${dateAndTime(point.CreationDate)}`;
   return html`
     <${FormDialog} action="Restore" ...${{ title, submit, close }}>
-      <p>This creates a new file system. Nothing is overwritten.</p>
+      <p>This creates ${intoSource ? `a new directory in ${id}` : 'a new file system'}. Nothing is overwritten.</p>
       <${Problem} error=${point.Status === 'PARTIAL' && { message: point.StatusMessage }} />
       <${Field} label="Path" id="path" value=${path} change=${setPath} hint="Empty: everything." />
       <${Checkbox}
         label="Restore into a new directory of the source instead"
-        checked=${intoSource}
+        value=${intoSource}
         change=${setIntoSource}
       />
     <//>

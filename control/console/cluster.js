@@ -3,7 +3,7 @@ import { Activity } from './activity.js';
 import { Disks, Fill, pathOf, stateOf } from './disks.js';
 import { bytes, count, milliseconds, several } from './format.js';
 import { Verdict } from './health.js';
-import { Problem, State } from './parts.js';
+import { Problem, Section, State, Table } from './parts.js';
 import { html } from './vendor/preact.js';
 
 function metadataState(node) {
@@ -44,7 +44,7 @@ function loadOf(rates) {
   return `${count(rates.requests)}/s${latency}`;
 }
 
-function Zone({ zone, status, activity }) {
+function Zone({ zone, status, activity, isOutdated }) {
   const here = (node) => node.az === zone;
   const leads = (id) => status.groups.filter((group) => group.leader === id).length;
   const metadata = status.metadata_nodes
@@ -74,7 +74,7 @@ function Zone({ zone, status, activity }) {
         ${loadOf(activity.data.each.get(one.FrontEndId))}
       <//>`,
   );
-  const probe = status.zones?.find(here);
+  const probe = !isOutdated && status.zones?.find(here);
   return html`
     <section class="panel zone-card" aria-label="Zone ${zone}">
       <h2>${zone}</h2>
@@ -114,36 +114,28 @@ function hostState(host) {
   return [host.state === 'up' ? 'good' : 'bad', host.state];
 }
 
-function Host({ host }) {
+function HostState({ host }) {
   const [tone, word] = hostState(host);
-  const size = (value) => (host.capacity.total_bytes > 0 ? bytes(value) : '–');
-  return html`<tr>
-    <td>${host.name}</td>
-    <td>${host.zones.join(', ')}</td>
-    <td>${host.metadata_ids.join(', ') || '–'}</td>
-    <td>${host.data_ids.join(', ') || '–'}</td>
-    <td>${size(host.capacity.used_bytes)}</td>
-    <td>${size(host.capacity.free_bytes)}</td>
-    <td><${State} tone=${tone}>${word}<//></td>
-  </tr>`;
+  return html`<${State} tone=${tone}>${word}<//>`;
 }
 
+const sizeOf = ({ capacity }, name) => (capacity.total_bytes > 0 ? bytes(capacity[name]) : '–');
+
+const HOST_COLUMNS = [
+  ['Host', (host) => host.name],
+  ['Zone', (host) => host.zones.join(', ')],
+  ['Metadata node ids', (host) => host.metadata_ids.join(', ') || '–'],
+  ['Data node ids', (host) => host.data_ids.join(', ') || '–'],
+  ['Used', (host) => sizeOf(host, 'used_bytes')],
+  ['Free', (host) => sizeOf(host, 'free_bytes')],
+  ['State', (host) => html`<${HostState} host=${host} />`],
+];
+
 function Hosts({ hosts }) {
-  const columns = ['Host', 'Zone', 'Metadata node ids', 'Data node ids', 'Used', 'Free', 'State'];
   return html`
-    <section aria-labelledby="hosts">
-      <h2 id="hosts">Hosts</h2>
-      <table>
-        <thead>
-          <tr>
-            ${columns.map((column) => html`<th scope="col">${column}</th>`)}
-          </tr>
-        </thead>
-        <tbody>
-          ${hosts.map((host) => html`<${Host} host=${host} />`)}
-        </tbody>
-      </table>
-    </section>
+    <${Section} title="Hosts">
+      <${Table} columns=${HOST_COLUMNS} rows=${hosts} keyOf=${(host) => host.name} empty="None." />
+    <//>
   `;
 }
 
@@ -154,8 +146,7 @@ export function Cluster({ caller, cluster, activity }) {
       <h1 tabindex="-1">Cluster</h1>
     </header>
     <${Verdict} cluster=${cluster} />
-    <${Problem} error=${cluster.error} />
-    <${Activity} activity=${activity} />
+    ${cluster.error ? html`<${Problem} error=${cluster.error} />` : html`<${Activity} activity=${activity} />`}
     ${status && cluster.error && html`<p class="note outdated">The last known state:</p>`}
     ${
       status &&
@@ -163,7 +154,7 @@ export function Cluster({ caller, cluster, activity }) {
         <div class="zones">
           ${zonesOf(status, caller).map(
             (zone) =>
-              html`<${Zone} key=${zone} zone=${zone} status=${status} activity=${activity} />`,
+              html`<${Zone} key=${zone} ...${{ zone, status, activity }} isOutdated=${cluster.error} />`,
           )}
         </div>
         ${status.hosts && html`<${Disks} status=${status} /><${Hosts} hosts=${status.hosts} />`}

@@ -25,19 +25,14 @@ const EVERY_MS = 5000;
 const CHANGING_MS = 500;
 const CLIENTS_MS = 2000;
 
-async function remove(api, id, evenIfMounted) {
-  // If it was protected meanwhile, the refusal has to come before its mount targets are gone.
-  const { DeletionProtection: isProtected } = await api.fileSystem(id);
-  for (const target of isProtected ? [] : await api.mountTargets(id))
-    await api.deleteMountTarget(target.MountTargetId);
-  await api.deleteFileSystem(id, evenIfMounted);
-  location.hash = '#/';
-}
-
 function DeleteDialog({ api, fileSystem, clients, close }) {
   const name = nameOf(fileSystem);
   const [typed, setTyped] = useState('');
   const [disconnects, setDisconnects] = useState(false);
+  const submit = async () => {
+    await api.deleteFileSystem(fileSystem.FileSystemId, disconnects);
+    location.hash = '#/';
+  };
   const losers = clients?.length > 0 && several(clients.length, 'client');
   return html`
     <${FormDialog}
@@ -45,14 +40,15 @@ function DeleteDialog({ api, fileSystem, clients, close }) {
       action="Delete for good"
       dangerous
       ready=${typed.trim() === name && (disconnects || !losers)}
-      submit=${() => remove(api, fileSystem.FileSystemId, disconnects)}
+      submit=${submit}
       close=${close}
     >
       <p>
-        All its files go, with its snapshots, addresses and access points. This can't be undone.
+        All files of <code>${fileSystem.FileSystemId}</code>, created ${day(fileSystem.CreationTime)}, go with its
+        ${' '}snapshots, addresses and access points. This can't be undone.
         ${' '}${losers && html`<strong>${losers} mounted it and will lose it.</strong>`}
       </p>
-      ${losers && html`<${Checkbox} label="Disconnect its clients" checked=${disconnects} change=${setDisconnects} />`}
+      <${Checkbox} label="Disconnect its clients" value=${disconnects} change=${setDisconnects} />
       <${Field}
         label="Type ${name} to confirm"
         id="confirm"
@@ -120,31 +116,19 @@ function ProtectionButton({ api, fileSystem, reload }) {
 
 // The cluster's first file system stays, and the button would be refused.
 function DeleteButton({ api, caller, fileSystem, clients, reload }) {
-  const [asking, setAsking] = useState(false);
   const { FileSystemId: id, LifeCycleState: state } = fileSystem;
   if (caller.FirstFileSystemId === id || state === 'deleting') return null;
-  const close = () => setAsking(false);
   return html`
     <div class="actions">
       <${ProtectionButton} api=${api} fileSystem=${fileSystem} reload=${reload} />
-      <button
-        type="button"
-        class="danger quiet"
+      <${DialogButton}
+        label="Delete"
+        look="danger quiet"
         disabled=${fileSystem.DeletionProtection}
-        onClick=${() => setAsking(true)}
-      >
-        Delete
-      </button>
+        dialog=${DeleteDialog}
+        ...${{ api, fileSystem, clients }}
+      />
     </div>
-    ${
-      asking &&
-      html`<${DeleteDialog}
-        api=${api}
-        fileSystem=${fileSystem}
-        clients=${clients}
-        close=${close}
-      />`
-    }
   `;
 }
 

@@ -2,8 +2,9 @@
 import { Activity } from './activity.js';
 import { bytes, count, day } from './format.js';
 import { paceOfList, useLive } from './live.js';
-import { awaitsAddresses } from './mount_targets.js';
-import { Field, FormDialog, LifeCycle, Problem, Select, useFirstRows } from './parts.js';
+import { AddressTypeField } from './mount_targets.js';
+import { DialogButton, Field, FormDialog, LifeCycle, Problem, Select, useFirstRows } from './parts.js';
+import { PRIVILEGED, SourcePortsField } from './source_ports.js';
 import { ModeFields, modeMembers } from './throughput.js';
 import { newToken } from './token.js';
 import { html, useState } from './vendor/preact.js';
@@ -34,29 +35,26 @@ function PerformanceField({ value, change }) {
   return html`<${Select} label="Performance" id="performance" ...${{ value, change, options, hint }} />`;
 }
 
-function AddressTypeField({ value, change }) {
-  const options = [
-    ['', 'IPv4'],
-    ['DUAL_STACK', 'Dual-stack'],
-    ['IPV6_ONLY', 'IPv6 only'],
-  ];
-  return html`<${Select} label="Addresses" id="address-type" ...${{ value, change, options }} />`;
-}
-
 function CreateDialog({ api, caller, close }) {
   const [zone, setZone] = useState('');
   const [performance, setPerformance] = useState('generalPurpose');
-  const [choice, setChoice] = useState({ mode: '', mibps: '' });
+  const [mode, setMode] = useState('');
+  const [mibps, setMibps] = useState('');
+  const [ports, setPorts] = useState(PRIVILEGED);
   const [name, setName] = useState('');
   const [addressType, setAddressType] = useState('');
   const hasBothFamilies = caller.AvailabilityZones.some(({ DualStack }) => DualStack);
   const [token] = useState(newToken);
   const submit = async () => {
-    const members = { ...modeMembers(choice), AvailabilityZoneName: zone || undefined };
+    const members = {
+      ...modeMembers({ mode, mibps }),
+      AvailabilityZoneName: zone || undefined,
+      MountTargets: { IpAddressType: addressType || undefined },
+      SourcePorts: ports,
+    };
     if (caller.CanEncrypt) members.Encrypted = true;
     if (!zone) members.PerformanceMode = performance;
     const { FileSystemId: id } = await api.createFileSystem(name.trim(), token, members);
-    awaitsAddresses.set(id, addressType || undefined);
     location.hash = `#/file-systems/${id}`;
   };
   return html`
@@ -64,6 +62,7 @@ function CreateDialog({ api, caller, close }) {
       <${Field}
         label="Name"
         id="name"
+        member="Tags[0].Value"
         value=${name}
         change=${setName}
         hint="Only for people."
@@ -74,7 +73,12 @@ function CreateDialog({ api, caller, close }) {
       <${ZoneField} caller=${caller} zone=${zone} change=${setZone} />
       ${!zone && html`<${PerformanceField} value=${performance} change=${setPerformance} />`}
       ${hasBothFamilies && html`<${AddressTypeField} value=${addressType} change=${setAddressType} />`}
-      <${ModeFields} choice=${choice} change=${setChoice} withDefault />
+      <${ModeFields}
+        mode=${{ id: 'mode', value: mode, change: setMode }}
+        mibps=${{ id: 'mibps', value: mibps, change: setMibps }}
+        withDefault
+      />
+      <${SourcePortsField} value=${ports} change=${setPorts} />
     <//>
   `;
 }
@@ -92,7 +96,7 @@ function Row({ fileSystem, clients, more }) {
       <td data-label="Clients" class="number">
         ${clients === null ? '–' : count(clients)}${clients !== null && more && '+'}
       </td>
-      <td data-label="Zones" class="number">${fileSystem.NumberOfMountTargets}</td>
+      <td data-label="Zones" class="number">${fileSystem.NumberOfZones}</td>
       <td data-label="Created" class="number">${day(fileSystem.CreationTime)}</td>
     </tr>
   `;
@@ -138,7 +142,7 @@ function Listing({ all, create, ...known }) {
       <div class="empty panel">
         <h2>No file systems yet</h2>
         <p>Create the first one, and copy the command that mounts it.</p>
-        <button type="button" class="primary" onClick=${create}>Create file system</button>
+        ${create}
       </div>
     `;
   }
@@ -174,7 +178,6 @@ export const knownClients = (answer) =>
   answer && (answer.Complete || answer.Clients.length > 0 ? answer.Clients : null);
 
 export function FileSystems({ api, caller, activity }) {
-  const [creating, setCreating] = useState(false);
   const pace = (all) => paceOfList(all?.some(isChanging) ? CHANGING_MS : EVERY_MS, all);
   const list = useLive(api.fileSystems, pace, [api]);
   const seen = useLive(
@@ -182,15 +185,13 @@ export function FileSystems({ api, caller, activity }) {
     () => EVERY_MS,
     [api],
   );
-  const create = () => setCreating(true);
-  const close = () => setCreating(false);
+  const create = html`
+    <${DialogButton} label="Create file system" look="primary" dialog=${CreateDialog} ...${{ api, caller }} />
+  `;
   return html`
     <header class="title">
       <h1 tabindex="-1">File systems</h1>
-      ${
-        list.data?.length !== 0 &&
-        html`<button type="button" class="primary" onClick=${create}>Create file system</button>`
-      }
+      ${list.data?.length !== 0 && create}
     </header>
     ${caller.Administrator && html`<${Activity} activity=${activity} />`}
     <${Problem} error=${list.error} />
@@ -203,6 +204,5 @@ export function FileSystems({ api, caller, activity }) {
         more=${seen.data?.More}
       />`
     }
-    ${creating && html`<${CreateDialog} api=${api} caller=${caller} close=${close} />`}
   `;
 }

@@ -8,7 +8,7 @@ import { FileSystem } from './file_system.js';
 import { FileSystems } from './file_systems.js';
 import { summary } from './health.js';
 import { useLive } from './live.js';
-import { State } from './parts.js';
+import { DialogHost, State } from './parts.js';
 import { knownKey, signIn, signOut } from './session.js';
 import { SignIn } from './sign_in.js';
 import { html, render, useEffect, useRef, useState } from './vendor/preact.js';
@@ -92,9 +92,11 @@ function Console({ api, caller, leave }) {
   useHeading(place);
   return html`
     <${Bar} caller=${caller} cluster=${cluster} place=${place} leave=${leave} />
-    <main>
-      <${Page} place=${place} api=${api} caller=${caller} activity=${activity} cluster=${cluster} />
-    </main>
+    <${DialogHost}>
+      <main>
+        <${Page} place=${place} api=${api} caller=${caller} activity=${activity} cluster=${cluster} />
+      </main>
+    <//>
   `;
 }
 

@@ -1,35 +1,61 @@
 // The addresses of a file system, one in each zone, and the commands that mount them.
-import { useLive } from './live.js';
-import { addressesOf, directoryOf, efsCommand, nfsCommand } from './mount_commands.js';
-import { Copyable, LifeCycle, Problem } from './parts.js';
-import { html, useEffect, useState } from './vendor/preact.js';
-
-/** File systems that were created here and get a mount target in every zone when they can: its type by id. */
-export const awaitsAddresses = new Map();
+import { addressesOf, directoryOf, efsCommand, needsPrivilegedPort, nfsCommand } from './mount_commands.js';
+import { ConfirmButton, Copyable, DialogButton, FormDialog, LifeCycle, Select } from './parts.js';
+import { GroupChoice } from './security_groups.js';
+import { html, useState } from './vendor/preact.js';
+import { WhoCanMount } from './who_can_mount.js';
 
 const NFS_PORT = 2049; // the only one that amazon-efs-utils knows
-const ACCESS_MS = 10_000;
 
-const IPV6_TYPES = { DUAL_STACK: 'dual-stack', IPV6_ONLY: 'IPv6 only' };
+const ADDRESS_TYPES = [
+  ['', 'IPv4'],
+  ['DUAL_STACK', 'Dual-stack'],
+  ['IPV6_ONLY', 'IPv6 only'],
+];
 
-function Address({ zone, target, command, add }) {
-  if (!target) {
-    const addOfType = ([type, label]) => html`
-      ${' '}
-      <button type="button" class="small" onClick=${() => add(type)} aria-label="Add ${label} in ${zone.Name}">
-        Add ${label}
-      </button>
-    `;
-    return html`
-      <span class="note">
-        No address in this zone.${' '}
-        <button type="button" class="small" onClick=${() => add()} aria-label="Add one in ${zone.Name}">
-          Add one
-        </button>
-        ${zone.DualStack && Object.entries(IPV6_TYPES).map(addOfType)}
-      </span>
-    `;
-  }
+export function AddressTypeField({ value, change }) {
+  return html`<${Select} label="Addresses" id="address-type" options=${ADDRESS_TYPES} ...${{ value, change }} />`;
+}
+
+// The server asks for security groups if it cannot tell which ones keep the file system's access.
+function AddDialog({ api, id, zone, reload, close }) {
+  const [type, setType] = useState('');
+  const [groups, setGroups] = useState(null);
+  const [chosen, setChosen] = useState([]);
+  const submit = async () => {
+    const access = groups ? { SecurityGroups: chosen } : { KeepAccess: true };
+    const place = { FileSystemId: id, SubnetId: zone.SubnetId, IpAddressType: type || undefined };
+    await api.createMountTarget({ ...place, ...access }).then(reload, async (error) => {
+      if (error.code !== 'SecurityGroupsNeeded') throw error;
+      setGroups(await api.groups());
+      throw new Error('Choose the security groups of this mount target.');
+    });
+  };
+  const ready = !groups || chosen.length > 0;
+  return html`
+    <${FormDialog} title="Add a mount target in ${zone.Name}" action="Add" ...${{ ready, submit, close }}>
+      ${zone.DualStack && html`<${AddressTypeField} value=${type} change=${setType} />`}
+      ${
+        groups
+          ? html`<${GroupChoice} groups=${groups} value=${chosen} change=${setChosen} />`
+          : html`<p>It gets the security groups of the other mount targets, or of the last one that was deleted.</p>`
+      }
+    <//>
+  `;
+}
+
+export function DeleteTargetButton({ api, target, reload }) {
+  const submit = () => api.deleteMountTarget(target.MountTargetId).then(reload);
+  return html`
+    <${ConfirmButton} label="Delete" about="the mount target ${addressesOf(target)[0]}" submit=${submit}>
+      <p>Clients that have mounted this address are cut off, and must mount another. Unmount them first.</p>
+      <p>The files stay. A new mount target gets a new address.</p>
+    <//>
+  `;
+}
+
+function Address({ zone, target, command }) {
+  if (!target) return html`<span class="note">No mount target in this zone.</span>`;
   const { LifeCycleState: state } = target;
   if (state !== 'available') {
     return html`<span class="note"><${LifeCycle} state=${state} /> ${addressesOf(target).join(', ')}</span>`;
@@ -61,7 +87,7 @@ function Choice({ chosen, choose }) {
   `;
 }
 
-function Hint({ caller, id, client }) {
+function Hint({ caller, id, client, signs }) {
   if (client === 'efs' && caller.NfsPort !== NFS_PORT) {
     return html`<p class="note">
       amazon-efs-utils connects to port ${NFS_PORT}, but this cluster serves at ${caller.NfsPort}.
@@ -76,7 +102,7 @@ function Hint({ caller, id, client }) {
   if (client === 'efs') {
     return html`<p class="note">
       Clients need the cluster's certificate once: <code>openefs fs ca</code> prints it, and
-      docs/users/mounting.md says where it goes.
+      docs/users/mounting.md says where it goes. ${signs && 'They sign with an access key.'}
     </p>`;
   }
   if (caller.FirstFileSystemId !== id) return null;
@@ -112,64 +138,42 @@ function InheritedAccess({ inherited }) {
     const whom = clients.length > 0 ? `only ${clients.join(', ')}` : 'nobody';
     sentences.push(`Until you choose security groups for an address, it admits ${whom}.`);
   }
-  if (hasPolicy) sentences.push("The source's policy applies until you save one here.");
+  if (hasPolicy) sentences.push("The source's policy applies: see the tab Policy.");
   return html`<p class="note">${sentences.join(' ')}</p>`;
-}
-
-function WhoCanMount({ api, id, targets }) {
-  const { data, error } = useLive(
-    () => api.access(id),
-    () => ACCESS_MS,
-    [api, id, targets.length],
-  );
-  return data && !error && html`<p>${data.Summary}</p>`;
 }
 
 export function MountTargets({ api, caller, fileSystem, targets, reload }) {
   const id = fileSystem.FileSystemId;
   const [client, setClient] = useState('nfs');
-  const [error, setError] = useState(null);
   const command = (address) =>
     client === 'efs'
-      ? efsCommand(id, address, null, directoryOf(fileSystem))
+      ? efsCommand(fileSystem, address)
       : nfsCommand(address, caller.NfsPort, client === 'tls', directoryOf(fileSystem));
-  const add = async (zones, type) => {
-    setError(null);
-    try {
-      for (const zone of zones) await api.createMountTarget(id, zone.SubnetId, type);
-    } catch (problem) {
-      setError(problem);
-    }
-    reload();
-  };
   const only = fileSystem.AvailabilityZoneName;
   const ownZones = caller.AvailabilityZones.filter((zone) => !only || zone.Name === only);
   const available = fileSystem.LifeCycleState === 'available';
-  useEffect(() => {
-    const type = awaitsAddresses.get(id);
-    if (available && awaitsAddresses.delete(id)) add(ownZones, type);
-  }, [id, available]);
-  const line = (zone) => html`
-    <li class="zone-line" key=${zone.Name}>
-      <span class="zone">${zone.Name}</span>
-      <${Address}
-        zone=${zone}
-        target=${targets.find(
-          (target) => target.SubnetId === zone.SubnetId && !target.AccessPointId,
-        )}
-        command=${command}
-        add=${(type) => add([zone], type)}
-      />
-    </li>
-  `;
+  const line = (zone) => {
+    const target = targets.find((each) => each.SubnetId === zone.SubnetId && !each.AccessPointId);
+    const common = { api, id, zone, target, reload };
+    return html`
+      <li class="zone-line" key=${zone.Name}>
+        <span class="zone">${zone.Name}</span>
+        <${Address} zone=${zone} target=${target} command=${command} />
+        ${
+          target
+            ? html`<${DeleteTargetButton} ...${common} />`
+            : html`<${DialogButton} label="Add" about="a mount target in ${zone.Name}" dialog=${AddDialog} ...${common} />`
+        }
+      </li>
+    `;
+  };
   return html`
     <section aria-labelledby="mount">
       <header class="title">
         <h2 id="mount">Mount</h2>
         <${Choice} chosen=${client} choose=${setClient} />
       </header>
-      <${Problem} error=${error} />
-      <${WhoCanMount} api=${api} id=${id} targets=${targets} />
+      <${WhoCanMount} api=${api} id=${id} version=${targets.length} />
       <${InheritedAccess} inherited=${fileSystem.InheritedAccess} />
       <${EmptySourceGroups} targets=${targets} />
       ${
@@ -180,7 +184,7 @@ export function MountTargets({ api, caller, fileSystem, targets, reload }) {
           : html`<p class="note">The commands appear here when the file system is available.</p>`
       }
       <${DnsName} caller=${caller} id=${id} targets=${targets} />
-      <${Hint} caller=${caller} id=${id} client=${client} />
+      <${Hint} caller=${caller} id=${id} client=${client} signs=${needsPrivilegedPort(fileSystem)} />
     </section>
   `;
 }

@@ -1,6 +1,14 @@
 // What several pages are made of.
 import { count, printable } from './format.js';
-import { html, useEffect, useLayoutEffect, useRef, useState } from './vendor/preact.js';
+import {
+  createContext,
+  html,
+  useContext,
+  useEffect,
+  useLayoutEffect,
+  useRef,
+  useState,
+} from './vendor/preact.js';
 
 // Every answer of the server draws a page anew, which takes too long with thousands of rows.
 const FIRST_ROWS = 500;
@@ -68,37 +76,73 @@ export function Copyable({ text, what, className = '' }) {
   `;
 }
 
+const OpenDialog = createContext();
+
 /**
- * A dialog with one form. `submit` may take its time and fail; then the dialog says why and stays.
- * The browser keeps the keyboard inside, and closes it on Escape.
+ * Shows the dialog that a DialogButton below it has opened. The dialog keeps the properties that it
+ * was opened with, and outlives its button, so that no poll changes its meaning or hides its result.
+ */
+export function DialogHost({ children }) {
+  const [shown, setShown] = useState(null);
+  const open = (dialog, properties) => {
+    const close = () => setShown((now) => (now === opened ? null : now));
+    const opened = html`<${dialog} ...${properties} key=${close} close=${close} />`;
+    setShown(opened);
+  };
+  return html`<${OpenDialog.Provider} value=${open}>${children}<//>${shown}`;
+}
+
+// The API names a member of its request, and a person knows the label of a field.
+function withLabel(error, form) {
+  const { Member: member, Reason: reason } = error.members ?? {};
+  const field = member && [...form.elements].find((each) => each.dataset.member === member);
+  return field ? new Error(`${field.labels[0].textContent} ${reason}.`) : error;
+}
+
+/**
+ * A dialog with one form. Every change goes through one, and its `submit` makes one changing call, so
+ * that a refusal changes nothing. If `submit` fails, the dialog says why and stays. It cannot be left
+ * meanwhile, because leaving would not stop the change.
  */
 export function FormDialog({ title, action, dangerous, ready = true, submit, close, children }) {
   const dialog = useRef();
+  const running = useRef(false); // `busy` follows only with the next drawing
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState(null);
-  useLayoutEffect(() => dialog.current.showModal(), []);
-  const shut = () => dialog.current?.close(); // gives the keyboard back to where it was
+  const shut = () => running.current || dialog.current?.close(); // gives the keyboard back
+  useLayoutEffect(() => {
+    dialog.current.showModal();
+    addEventListener('hashchange', shut);
+    return () => removeEventListener('hashchange', shut);
+  }, []);
   const onSubmit = async (event) => {
     event.preventDefault();
-    if (busy || !ready) return;
+    if (running.current || !ready) return;
+    const form = event.target;
+    running.current = true;
     setBusy(true);
     setError(null);
     try {
       await submit();
+      running.current = false;
       shut();
     } catch (problem) {
-      setError(problem);
+      running.current = false;
+      setError(withLabel(problem, form));
       setBusy(false);
     }
   };
+  const onCancel = (event) => running.current && event.preventDefault();
+  // Browsers close a dialog at the second Escape, even if the page objects.
+  const onClose = () => (running.current ? dialog.current.showModal() : close());
   return html`
-    <dialog ref=${dialog} onClose=${close} aria-labelledby="dialog-title">
+    <dialog ref=${dialog} ...${{ onCancel, onClose }} aria-labelledby="dialog-title">
       <form onSubmit=${onSubmit}>
         <h2 id="dialog-title">${title}</h2>
         ${children}
         <${Problem} error=${error} />
         <div class="actions">
-          <button type="button" onClick=${shut}>Cancel</button>
+          <button type="button" disabled=${busy} onClick=${shut}>Cancel</button>
           <button
             type="submit"
             class=${dangerous ? 'danger' : 'primary'}
@@ -112,14 +156,75 @@ export function FormDialog({ title, action, dangerous, ready = true, submit, clo
   `;
 }
 
-/** A labelled input; `hint` is read out with it. */
-export function Field({ label, hint, id, value, change, ...attributes }) {
+const TYPING_MS = 200;
+const CHANGED_MEANWHILE =
+  'Someone has changed this since the form was opened, so nothing was saved. The form now shows ' +
+  'their change.';
+
+const isSame = (one, other) => JSON.stringify(one) === JSON.stringify(other);
+const only = (object, keeps) => Object.fromEntries(Object.entries(object).filter(keeps));
+
+/**
+ * A form that changes settings. `read` asks for those in force, as an object with the values of the
+ * fields, and is asked again when `subject` changes. `fields(values, field, inForce)` draws them, and
+ * `field(name)` gives the properties of one. `children` come first, and may choose the subject.
+ *
+ * `save(values, changes)` is called only if a value differs from the one in force, and if the settings
+ * are still those that were shown. `proposal(inForce)` may give values for settings that are not set.
+ */
+export function EditDialog({ read, subject, proposal, fields, save, children, ...properties }) {
+  const [known, setKnown] = useState(null);
+  const [edits, setEdits] = useState({});
+  const area = useRef();
+  useEffect(() => {
+    let wanted = true;
+    const keep = (answer) => wanted && setKnown((old) => ({ inForce: old?.inForce, subject, ...answer }));
+    const ask = () => read().then((inForce) => keep({ inForce }), (error) => keep({ error }));
+    const timer = setTimeout(ask, known ? TYPING_MS : 0);
+    return () => {
+      wanted = false;
+      clearTimeout(timer);
+    };
+  }, [subject]);
+  const inForce = known?.inForce;
+  useLayoutEffect(() => {
+    if (!children) area.current?.querySelector('input, select, textarea')?.focus();
+  }, [Boolean(inForce)]);
+  const values = inForce && { ...inForce, ...proposal?.(inForce), ...edits };
+  const field = (name) => ({
+    id: name,
+    value: values[name],
+    change: (value) => setEdits((others) => ({ ...others, [name]: value })),
+  });
+  const submit = async () => {
+    const changes = only(values, ([name, value]) => !isSame(value, inForce[name]));
+    if (Object.keys(changes).length === 0) return;
+    const now = await read();
+    if (isSame(now, inForce)) return save(values, changes);
+    setKnown({ subject, inForce: now });
+    setEdits(only(edits, ([name]) => isSame(now[name], inForce[name])));
+    throw new Error(CHANGED_MEANWHILE);
+  };
+  const ready = Boolean(known) && known.subject === subject && !known.error;
+  return html`
+    <${FormDialog} action="Save" ...${properties} ready=${ready} submit=${submit}>
+      ${children}
+      ${values && html`<div class="fields" ref=${area}>${fields(values, field, inForce)}</div>`}
+      ${!known && html`<p class="note">Reading the settings …</p>`}
+      <${Problem} error=${known?.error} />
+    <//>
+  `;
+}
+
+/** A labelled input; `hint` is read out with it. `member` is its name in the API's errors. */
+export function Field({ label, hint, id, value, change, member, ...attributes }) {
   return html`
     <div class="field">
       <label for=${id}>${label}</label>
       <input
         id=${id}
         value=${value}
+        data-member=${member}
         onInput=${(event) => change(event.target.value)}
         aria-describedby=${hint ? `${id}-hint` : undefined}
         ...${attributes}
@@ -151,18 +256,19 @@ export function Select({ label, hint, id, value, change, options }) {
  * A button that opens `dialog`, which gets the other properties and `close`. In a row, `about` names
  * the row for screen readers.
  */
-export function DialogButton({ label, about, dialog, ...properties }) {
-  const [open, setOpen] = useState(false);
+export function DialogButton({ label, about, look, disabled, dialog, ...properties }) {
+  const open = useContext(OpenDialog);
   return html`
     <button
       type="button"
-      class=${about && 'small'}
+      class=${look ?? (about && 'small')}
       aria-label=${about && `${label} ${about}`}
-      onClick=${() => setOpen(true)}
+      aria-haspopup="dialog"
+      disabled=${disabled}
+      onClick=${() => open(dialog, properties)}
     >
       ${label}
     </button>
-    ${open && html`<${dialog} ...${properties} close=${() => setOpen(false)} />`}
   `;
 }
 
@@ -191,7 +297,7 @@ export function ConfirmButton({ label, about, ...properties }) {
   return html`<${DialogButton} label=${label} about=${about} ...${dialog} ...${properties} />`;
 }
 
-export function Checkbox({ label, checked, change }) {
+export function Checkbox({ label, value: checked, change }) {
   const onChange = (event) => change(event.target.checked);
   return html`
     <label class="check"><input type="checkbox" ...${{ checked, onChange }} />${label}</label>
@@ -211,8 +317,8 @@ export function Section({ title, actions, children }) {
 }
 
 /**
- * `columns` are as in NumberTable, and `actions` gives the buttons of a row. `keyOf` keeps an open
- * dialog with its row while other rows come and go.
+ * `columns` are as in NumberTable, and `actions` gives the buttons of a row. `keyOf` keeps the
+ * keyboard in its row while other rows come and go.
  */
 export function Table({ columns: [[title, nameOf], ...others], rows, keyOf, actions, empty }) {
   const [shown, showAll] = useFirstRows(rows);

@@ -4,8 +4,8 @@ import { useLive } from './live.js';
 import {
   ConfirmButton,
   DialogButton,
+  EditDialog,
   Field,
-  FormDialog,
   Problem,
   Section,
   Select,
@@ -17,6 +17,7 @@ import { html, useState } from './vendor/preact.js';
 const REFRESH_MS = 3000;
 const MS_PER_QUOTA = 2; // the server reads all quotas to find the fullest
 const GIB = 2 ** 30;
+const MOST = 2 ** 60; // bytes of a limit
 const ALMOST_FULL = 0.9; // as the alert
 
 // By the member of the API that names a quota's subject.
@@ -71,33 +72,56 @@ function SubjectFields({ subject: { member, value }, change }) {
       id="subject"
       value=${value}
       change=${(typed) => change({ member, value: typed })}
+      member=${namesDefault({ member }) ? 'Directory' : member}
       required
       ...${SUBJECTS[member]}
     />
   `;
 }
 
+const namesDefault = ({ member }) => member.startsWith('Each');
+const membersOf = ({ member, value }) => ({ [member]: SUBJECTS[member]?.type ? Number(value) : value });
+const normalPath = (path) => `/${path.split('/').filter((name) => name && name !== '.').join('/')}`;
+
+// A directory has one default, so another kind would replace it and remove the quotas that it gave.
+async function readDefault(api, id, { member, value }) {
+  const { DefaultQuotas: defaults = [] } = await api.quotas(id, { MaxResults: 1 });
+  const found = defaults.find((each) => each.Directory === normalPath(value));
+  if (!found || subjectOf(found).member === member) return found;
+  throw new Error(`There is a default for ${nameOf(found)}. A directory has only one: delete that first.`);
+}
+
+async function readLimits(api, id, subject) {
+  const find = () => (namesDefault(subject) ? readDefault(api, id, subject) : api.quota(id, membersOf(subject)));
+  const { MaxBytes: size, MaxFiles: files } = (subject.value && (await find())) || {};
+  return { gib: size ? String(size / GIB) : '', files: files ? String(files) : '' };
+}
+
+// The API keeps a limit that is left out.
+function saveLimits(api, id, subject, { gib, files }) {
+  const limits = {
+    ...(gib !== undefined && { MaxBytes: Math.ceil(gib * GIB) }),
+    ...(files !== undefined && { MaxFiles: Number(files) }),
+  };
+  if (!namesDefault(subject)) return api.putQuota(id, { ...membersOf(subject), ...limits });
+  return api.putDefaultQuota(id, { Directory: subject.value, ByOwner: subject.member === 'EachOwner', ...limits });
+}
+
 function QuotaDialog({ api, id, quota, reload, close }) {
   const [subject, setSubject] = useState(subjectOf(quota));
-  const [gib, setGib] = useState(quota?.MaxBytes ? quota.MaxBytes / GIB : '');
-  const [files, setFiles] = useState(quota?.MaxFiles ?? '');
-  const { member, value } = subject;
-  const limits = { MaxBytes: Math.ceil(gib * GIB), MaxFiles: Number(files) };
-  const named = SUBJECTS[member]?.type === 'number' ? Number(value) : value;
-  const put = () =>
-    member.startsWith('Each')
-      ? api.putDefaultQuota(id, { Directory: value, ByOwner: member === 'EachOwner', ...limits })
-      : api.putQuota(id, { [member]: named, ...limits });
-  const submit = () => put().then(reload);
+  const read = () => readLimits(api, id, subject);
+  const save = (_, changes) => saveLimits(api, id, subject, changes).then(reload);
   const title = quota ? `Quota of ${nameOf(quota)}` : 'Set a quota';
   const limit = { type: 'number', min: 0, placeholder: 'No limit' };
+  const fields = (_, field) => html`
+    <div class="pair">
+      <${Field} label="GiB" ...${field('gib')} step="any" max=${MOST / GIB} ...${limit} />
+      <${Field} label="Files" ...${field('files')} member="MaxFiles" ...${limit} />
+    </div>
+  `;
   return html`
-    <${FormDialog} action="Save" ...${{ title, submit, close }}>
+    <${EditDialog} ...${{ title, subject, read, fields, save, close }}>
       ${!quota && html`<${SubjectFields} subject=${subject} change=${setSubject} />`}
-      <div class="pair">
-        <${Field} label="GiB" id="gib" value=${gib} change=${setGib} step="any" ...${limit} />
-        <${Field} label="Files" id="files" value=${files} change=${setFiles} ...${limit} />
-      </div>
     <//>
   `;
 }

@@ -13,6 +13,7 @@ import {
   State,
   Table,
 } from './parts.js';
+import { PRIVILEGED } from './source_ports.js';
 import { html, useState } from './vendor/preact.js';
 
 const REFRESH_MS = 3000;
@@ -21,13 +22,15 @@ const TONES = { ENABLED: 'good', ENABLING: 'busy', DELETING: 'quiet', ERROR: 'ba
 function CreateDialog({ api, caller, id, reload, close }) {
   const [region, setRegion] = useState(caller.Region);
   const [existing, setExisting] = useState('');
-  const destination = { Region: region.trim(), FileSystemId: existing.trim() || undefined };
+  const fileSystem = existing.trim() ? { FileSystemId: existing.trim() } : { SourcePorts: PRIVILEGED };
+  const destination = { Region: region.trim(), ...fileSystem };
   const submit = () => api.createReplication(id, destination).then(reload);
   return html`
     <${FormDialog} title="Replicate this file system" action="Start" ...${{ submit, close }}>
       <${Field}
         label="Region"
         id="region"
+        member="Destinations[0].Region"
         value=${region}
         change=${setRegion}
         hint="That of this cluster, or of a peer from openefs cluster peer add."
@@ -35,9 +38,10 @@ function CreateDialog({ api, caller, id, reload, close }) {
       <${Field}
         label="Destination id"
         id="destination"
+        member="Destinations[0].FileSystemId"
         value=${existing}
         change=${setExisting}
-        hint="Empty: a new file system. The files of an existing one are replaced."
+        hint="Empty: a new file system, which needs privileged source ports. The files of an existing one are replaced."
       />
     <//>
   `;
@@ -56,7 +60,7 @@ function FailoverDialog({ api, replication, reload, close }) {
     <${FormDialog} title="End the replication?" action="End" dangerous ...${{ submit, close }}>
       <p>The destination becomes writable, without what was written after its last sync.</p>
       ${hasTwoOwners &&
-      html`<${Checkbox} label=${label} checked=${localOnly} change=${setLocalOnly} />`}
+      html`<${Checkbox} label=${label} value=${localOnly} change=${setLocalOnly} />`}
     <//>
   `;
 }
@@ -121,8 +125,8 @@ export function Replication(properties) {
   if (replication === undefined) return html`<${Problem} error=${error} />`;
   const common = { ...properties, replication, reload };
   const action = replication
-    ? { key: 'end', label: 'End or fail over', dialog: FailoverDialog }
-    : { key: 'start', label: 'Replicate', dialog: CreateDialog };
+    ? { label: 'End or fail over', dialog: FailoverDialog }
+    : { label: 'Replicate', dialog: CreateDialog };
   const actions = html`
     ${replication?.Destinations[0].Status === 'PAUSED' && html`<${Resume} ...${common} />`}
     <${DialogButton} ...${common} ...${action} />

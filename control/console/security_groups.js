@@ -5,6 +5,7 @@ import {
   Checkbox,
   ConfirmButton,
   DialogButton,
+  EditDialog,
   Field,
   FormDialog,
   Problem,
@@ -12,43 +13,65 @@ import {
   Table,
 } from './parts.js';
 import { html, useState } from './vendor/preact.js';
+import { WhoCanMount } from './who_can_mount.js';
 
 const REFRESH_MS = 10_000;
 const NFS_PORT = 2049;
+const WIDEST_RULES =
+  "0.0.0.0/0 and ::/0 stand for the cluster's client networks. For a file system of an earlier release they " +
+  'stand for every address, until an operator closes it.';
 
 async function loadGroups(api, targetIds) {
   const [groups, rules, ...attached] = await Promise.all([
-    api.ec2List('DescribeSecurityGroups', 'securityGroupInfo'),
-    api.ec2List('DescribeSecurityGroupRules', 'securityGroupRuleSet'),
+    api.groups(),
+    api.rules(),
     ...targetIds.map(async (id) => [id, await api.groupsOfTarget(id)]),
   ]);
   const inbound = rules.filter((rule) => rule.isEgress === 'false');
   return { groups, inbound, attached: Object.fromEntries(attached) };
 }
 
-function AttachDialog({ api, target, groups, attached, reload, close }) {
-  const [chosen, setChosen] = useState(attached[target.MountTargetId]);
-  const submit = () => api.setGroupsOfTarget(target.MountTargetId, chosen).then(reload);
-  const option = ({ groupId, groupName }) => html`
+const nameOfGroup = (groups, id) => groups.find((group) => group.groupId === id)?.groupName ?? id;
+
+const inheritedText = (clients) => `Inherited from its source: ${clients.join(', ') || 'nobody'}`;
+
+/** `value` has the ids of the chosen groups, sorted. */
+export function GroupChoice({ groups, value: chosen, change }) {
+  const option = (id) => html`
     <${Checkbox}
-      label=${groupName}
-      checked=${chosen.includes(groupId)}
-      change=${(on) => setChosen(on ? [...chosen, groupId] : chosen.filter((id) => id !== groupId))}
+      key=${id}
+      label=${nameOfGroup(groups, id)}
+      value=${chosen.includes(id)}
+      change=${(on) => change(on ? [...chosen, id].sort() : chosen.filter((other) => other !== id))}
     />
   `;
-  const title = `Security groups of ${addressesOf(target)[0]}`;
   return html`
-    <${FormDialog} action="Save" ready=${chosen.length > 0} ...${{ title, submit, close }}>
-      <div>${groups.map(option)}</div>
-      <p class="hint">A client is admitted if any of these groups has a rule for it.</p>
-    <//>
+    <div>${[...new Set([...groups.map((group) => group.groupId), ...chosen])].map(option)}</div>
+    <p class="hint">A client is admitted if any of these groups has a rule for it.</p>
   `;
+}
+
+// The API names `default` for a mount target that admits only inherited clients, but it is not in force.
+function AttachDialog({ api, target, groups, reload, close }) {
+  const read = async () => {
+    const { SecurityGroups: ids, InheritedClients: inherited } = await api.groupsOfTarget(target.MountTargetId);
+    return { chosen: inherited ? [] : ids.toSorted(), inherited };
+  };
+  const save = async ({ chosen }) => {
+    if (chosen.length === 0) throw new Error('Choose at least one group.');
+    await api.setGroupsOfTarget(target.MountTargetId, chosen).then(reload);
+  };
+  const fields = ({ inherited }, field) => html`
+    ${inherited && html`<p>${inheritedText(inherited)}. Groups that you choose replace that.</p>`}
+    <${GroupChoice} groups=${groups} ...${field('chosen')} />
+  `;
+  const title = `Security groups of ${addressesOf(target)[0]}`;
+  return html`<${EditDialog} ...${{ title, read, fields, save, close }} />`;
 }
 
 function GroupDialog({ api, reload, close }) {
   const [name, setName] = useState('');
-  const submit = () =>
-    api.ec2('CreateSecurityGroup', { GroupName: name, GroupDescription: name }).then(reload);
+  const submit = () => api.createGroup(name).then(reload);
   return html`
     <${FormDialog} title="Create a security group" action="Create" ...${{ submit, close }}>
       <${Field} label="Name" id="name" value=${name} change=${setName} required />
@@ -70,29 +93,22 @@ function RuleDialog({ api, group, reload, close }) {
     'IpPermissions.1.ToPort': NFS_PORT,
     [`IpPermissions.1.${sourceField(source.trim())}`]: source.trim(),
   };
-  const submit = () => api.ec2('AuthorizeSecurityGroupIngress', rule).then(reload);
+  const submit = () => api.addRule(rule).then(reload);
   const hint = 'A CIDR block such as 10.0.0.0/16 or fd00:1::/64, or the id of a security group.';
   return html`
     <${FormDialog} title="Allow NFS in ${group.groupName}" action="Add" ...${{ submit, close }}>
-      <${Field} label="Source" id="source" value=${source} change=${setSource} hint=${hint} />
+      <${Field} label="Source" id="source" value=${source} change=${setSource} hint=${hint} required />
     <//>
   `;
 }
 
 function MembersDialog({ api, group, reload, close }) {
-  const load = () => api.groupMembers(group.groupId);
-  const members = useLive(load, () => REFRESH_MS, [api]);
-  const [typed, setTyped] = useState();
-  const text = typed ?? members.data?.join(', ') ?? '';
-  const submit = () => api.setGroupMembers(group.groupId, text.match(/[^\s,]+/g) ?? []).then(reload);
-  const title = `Members of ${group.groupName}`;
+  const read = async () => ({ members: (await api.groupMembers(group.groupId)).join(', ') });
+  const save = ({ members }) =>
+    api.setGroupMembers(group.groupId, members.match(/[^\s,]+/g) ?? []).then(reload);
   const hint = 'Addresses and CIDR blocks. A rule with this group as its source admits them.';
-  return html`
-    <${FormDialog} action="Save" ready=${Boolean(members.data)} ...${{ title, submit, close }}>
-      <${Problem} error=${members.error} />
-      <${Field} label="Clients" id="members" value=${text} change=${setTyped} hint=${hint} />
-    <//>
-  `;
+  const fields = (_, field) => html`<${Field} label="Clients" ...${field('members')} hint=${hint} />`;
+  return html`<${EditDialog} title="Members of ${group.groupName}" ...${{ read, fields, save, close }} />`;
 }
 
 const sourceOf = (rule) => rule.cidrIpv4 ?? rule.cidrIpv6 ?? rule.referencedGroupInfo?.groupId;
@@ -103,10 +119,7 @@ function portsOf({ ipProtocol, fromPort, toPort }) {
 }
 
 function Rules({ api, group, inbound, reload }) {
-  const revoke = ({ groupId, securityGroupRuleId: id }) =>
-    api
-      .ec2('RevokeSecurityGroupIngress', { GroupId: groupId, 'SecurityGroupRuleId.1': id })
-      .then(reload);
+  const revoke = (rule) => api.removeRule(rule.groupId, rule.securityGroupRuleId).then(reload);
   const line = (rule) => html`
     <div class="facts" key=${rule.securityGroupRuleId}>
       ${portsOf(rule)} from ${sourceOf(rule)}
@@ -132,7 +145,7 @@ function GroupTable(common) {
   const actions = (group) => {
     const { groupId: id, groupName: name } = group;
     const own = { api, group, reload };
-    const remove = () => api.ec2('DeleteSecurityGroup', { GroupId: id }).then(reload);
+    const remove = () => api.deleteGroup(id).then(reload);
     return html`
       <${DialogButton} label="Add rule" about="to ${name}" dialog=${RuleDialog} ...${own} />
       <${DialogButton} label="Members" about="of ${name}" dialog=${MembersDialog} ...${own} />
@@ -143,21 +156,26 @@ function GroupTable(common) {
   return html`
     <${Section} title="Security groups of the account" actions=${create}>
       <${Table} rows=${groups} keyOf=${(group) => group.groupId} ...${{ columns, actions }} />
+      <p class="note">${WIDEST_RULES}</p>
     <//>
   `;
 }
 
-export function SecurityGroups({ api, targets }) {
+export function SecurityGroups({ api, id, targets }) {
   const ids = targets.map((target) => target.MountTargetId);
   const load = () => loadGroups(api, ids);
   const { data, error, reload } = useLive(load, () => REFRESH_MS, [api, ids.join()]);
   if (!data) return html`<${Problem} error=${error} />`;
   const common = { api, reload, ...data };
-  const nameOf = (id) => data.groups.find((group) => group.groupId === id)?.groupName ?? id;
+  const groupsOf = (target) => {
+    const { SecurityGroups: groups = [], InheritedClients: inherited } = data.attached[target.MountTargetId] ?? {};
+    return inherited ? inheritedText(inherited) : groups.map((group) => nameOfGroup(data.groups, group)).join(', ');
+  };
   const columns = [
     ['Address', (target) => addressesOf(target).join(', ')],
     ['Zone', (target) => target.AvailabilityZoneName],
-    ['Security groups', (target) => data.attached[target.MountTargetId]?.map(nameOf).join(', ')],
+    ['Leads to', (target) => target.AccessPointId ?? 'the file system'],
+    ['Security groups', groupsOf],
   ];
   const actions = (target) => html`
     <${DialogButton}
@@ -169,6 +187,7 @@ export function SecurityGroups({ api, targets }) {
   return html`
     <${Problem} error=${error} />
     <${Section} title="Mount targets">
+      <${WhoCanMount} api=${api} id=${id} version=${JSON.stringify([data.attached, data.inbound])} />
       <${Table}
         rows=${targets}
         keyOf=${(target) => target.MountTargetId}

@@ -5,6 +5,8 @@ const PLACE = 'openefs-access-key';
 
 /** { api, caller }, or throws an error that says what is wrong. */
 export async function signIn(key) {
+  // A browser refuses to send other characters in a header.
+  if (!/^[ -~]*$/.test(key.id)) throw new Error('An access key ID has only Latin letters and digits.');
   const api = new Api(key);
   const caller = await api.caller();
   sessionStorage.setItem(PLACE, JSON.stringify(key));

@@ -1,10 +1,10 @@
 // A file system's snapshots, their schedules, and restoring one in place.
 import { bytes, dateAndTime, progress, several } from './format.js';
 import { useLive } from './live.js';
-import { awaitsAddresses } from './mount_targets.js';
 import {
   ConfirmButton,
   DialogButton,
+  EditDialog,
   Field,
   FormDialog,
   LifeCycle,
@@ -14,11 +14,13 @@ import {
   State,
   Table,
 } from './parts.js';
+import { PRIVILEGED, SourcePortsField } from './source_ports.js';
 import { newToken } from './token.js';
 import { html, useState } from './vendor/preact.js';
 
 const REFRESH_MS = 3000;
 const USUAL_RETAIN_COUNT = 24;
+const MOST_KEPT = 1000;
 const DAY_MINUTES = 24 * 60;
 const INTERVALS = { hourly: 60, daily: DAY_MINUTES, weekly: 7 * DAY_MINUTES };
 
@@ -49,7 +51,7 @@ function TakeDialog({ api, id, reload, close }) {
   const hint = 'Clients find it under .snapshot in every directory. The default is its time.';
   return html`
     <${FormDialog} title="Take a snapshot" action="Take" ...${{ submit, close }}>
-      <${Field} label="Name" id="name" value=${name} change=${setName} hint=${hint} />
+      <${Field} label="Name" id="name" member="Name" value=${name} change=${setName} hint=${hint} />
     <//>
   `;
 }
@@ -70,17 +72,18 @@ function RestoreDialog({ api, id, snapshot, reload, close }) {
 function CopyDialog({ api, id, snapshot, close }) {
   const [name, setName] = useState('');
   const [token] = useState(newToken);
+  const [ports, setPorts] = useState(PRIVILEGED);
   const submit = async () => {
-    const members = { SnapshotId: snapshot.SnapshotId };
+    const members = { SnapshotId: snapshot.SnapshotId, SourcePorts: ports };
     const { FileSystemId: copy } = await api.copyFileSystem(id, name.trim(), token, members);
-    awaitsAddresses.set(copy, undefined);
     location.hash = `#/file-systems/${copy}`;
   };
   const title = `Copy ${snapshot.Name} to a new file system`;
   return html`
     <${FormDialog} action="Create" ...${{ title, submit, close }}>
-      <p>It gets the files of ${dateAndTime(snapshot.CreationTime)}, and admits the same clients.</p>
-      <${Field} label="Name" id="name" value=${name} change=${setName} maxlength="256" autofocus />
+      <p>It gets the files of ${dateAndTime(snapshot.CreationTime)}, and admits the same networks.</p>
+      <${Field} label="Name" id="name" member="Tags[0].Value" value=${name} change=${setName} autofocus />
+      <${SourcePortsField} value=${ports} change=${setPorts} />
     <//>
   `;
 }
@@ -107,34 +110,45 @@ function LastRestore({ restore }) {
   </p>`;
 }
 
-function ScheduleDialog({ policy, replace, close }) {
+// The API takes the whole list, and the one on the page may be some seconds old.
+async function replaceSchedule(api, id, name, ...added) {
+  const { Schedules: schedules } = await api.snapshotPolicy(id);
+  const others = schedules.filter((schedule) => schedule.ScheduleName !== name);
+  await api.putSnapshotPolicy(id, { Schedules: [...others, ...added] });
+}
+
+function ScheduleDialog({ api, id, reload, close }) {
   const [name, setName] = useState('hourly');
-  const [typed, setKept] = useState();
-  const current = policy.Schedules.find((schedule) => schedule.ScheduleName === name)?.RetainCount;
-  const kept = typed ?? current ?? USUAL_RETAIN_COUNT;
-  const dangerous = Number(kept) < current;
+  const read = async () => {
+    const { Schedules: schedules } = await api.snapshotPolicy(id);
+    const found = schedules.find((schedule) => schedule.ScheduleName === name);
+    return { kept: String(found?.RetainCount ?? ''), minutes: found?.IntervalMinutes ?? INTERVALS[name] };
+  };
+  const proposal = ({ kept }) => !kept && { kept: String(USUAL_RETAIN_COUNT) };
+  const save = ({ kept, minutes }) => {
+    const schedule = { ScheduleName: name, IntervalMinutes: minutes, RetainCount: Number(kept) };
+    return replaceSchedule(api, id, name, schedule).then(reload);
+  };
+  const fields = ({ kept }, field, { kept: now }) => html`
+    <${Field} label="Snapshots to keep" ...${field('kept')} type="number" min="1" max=${MOST_KEPT} required />
+    ${Number(kept) < Number(now) &&
+    html`<p><strong>It keeps ${now} now. Its oldest snapshots will be deleted.</strong></p>`}
+  `;
   const options = Object.keys(INTERVALS).map((interval) => [interval, interval]);
-  const submit = () =>
-    replace(name, { ScheduleName: name, IntervalMinutes: INTERVALS[name], RetainCount: +kept });
   return html`
-    <${FormDialog} title="Set a schedule" action="Save" ...${{ dangerous, submit, close }}>
+    <${EditDialog} title="Set a schedule" subject=${name} ...${{ read, proposal, fields, save, close }}>
       <${Select} label="Interval" id="interval" value=${name} change=${setName} ...${{ options }} />
-      <${Field} label="Snapshots to keep" id="kept" value=${kept} change=${setKept} type="number" />
-      ${dangerous && html`<p>It keeps ${current} now. Its oldest snapshots will be deleted.</p>`}
     <//>
   `;
 }
 
 function Schedules({ api, id, policy, reload }) {
-  const replace = (name, ...added) => {
-    const others = policy.Schedules.filter((schedule) => schedule.ScheduleName !== name);
-    return api.putSnapshotPolicy(id, { Schedules: [...others, ...added] }).then(reload);
-  };
   const set = html`
-    <${DialogButton} label="Set schedule" dialog=${ScheduleDialog} ...${{ policy, replace }} />
+    <${DialogButton} label="Set schedule" dialog=${ScheduleDialog} ...${{ api, id, reload }} />
   `;
+  const remove = (name) => replaceSchedule(api, id, name).then(reload);
   const actions = ({ ScheduleName: name }) => html`
-    <${ConfirmButton} label="Remove" about="the schedule ${name}" submit=${() => replace(name)} />
+    <${ConfirmButton} label="Remove" about="the schedule ${name}" submit=${() => remove(name)} />
   `;
   return html`
     <${Section} title="Schedules" actions=${set}>

@@ -1,7 +1,7 @@
 // What a file system holds in each storage class, and the life cycle that moves its files.
 import { bytes, count, several } from './format.js';
-import { DialogButton, FormDialog, NumberTable, Select, State } from './parts.js';
-import { html, useState } from './vendor/preact.js';
+import { DialogButton, EditDialog, NumberTable, Select, State } from './parts.js';
+import { html } from './vendor/preact.js';
 
 const AFTER = [0, 1, 7, 14, 30, 60, 90, 180, 270, 365].map((days) => [
   days,
@@ -28,24 +28,24 @@ const policiesOf = ({ IAAfterDays: ia, ArchiveAfterDays: archive, BackAfterAcces
     back && { TransitionToPrimaryStorageClass: 'AFTER_1_ACCESS' },
   ].filter(Boolean);
 
-function LifecycleDialog({ api, id, meter, reload, close }) {
-  const [chosen, setChosen] = useState(meter.Settings);
-  const submit = () => api.putLifecycle(id, policiesOf(chosen)).then(reload);
-  const select = (name, label, options, hint) => html`
-    <${Select}
-      id=${name}
-      value=${Number(chosen[name])}
-      change=${(value) => setChosen({ ...chosen, [name]: Number(value) })}
-      ...${{ label, options, hint }}
-    />
-  `;
-  return html`
-    <${FormDialog} title="Change the life cycle" action="Save" submit=${submit} close=${close}>
-      ${select('IAAfterDays', 'To Infrequent Access', AFTER)}
-      ${select('ArchiveAfterDays', 'To Archive', AFTER, 'Archive needs the mode Elastic.')}
-      ${select('BackAfterAccess', 'Back to Standard', BACK)}
-    <//>
-  `;
+const RULES = {
+  IAAfterDays: { label: 'To Infrequent Access', options: AFTER },
+  ArchiveAfterDays: { label: 'To Archive', options: AFTER, hint: 'Archive needs the mode Elastic.' },
+  BackAfterAccess: { label: 'Back to Standard', options: BACK },
+};
+
+function LifecycleDialog({ api, id, reload, close }) {
+  const read = async () => {
+    const { Settings: settings } = await api.meter(id);
+    return Object.fromEntries(Object.keys(RULES).map((name) => [name, Number(settings[name] ?? 0)]));
+  };
+  const save = (values) => api.putLifecycle(id, policiesOf(values)).then(reload);
+  const fields = (_, field) =>
+    Object.entries(RULES).map(([name, look]) => {
+      const change = (text) => field(name).change(Number(text));
+      return html`<${Select} ...${look} ...${field(name)} change=${change} />`;
+    });
+  return html`<${EditDialog} title="Change the life cycle" ...${{ read, fields, save, close }} />`;
 }
 
 function lifecycleText({ IAAfterDays: ia, ArchiveAfterDays: archive, BackAfterAccess: back }) {

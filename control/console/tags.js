@@ -1,5 +1,5 @@
 // The tags of a file system.
-import { ConfirmButton, DialogButton, Field, FormDialog, Section, Table } from './parts.js';
+import { ConfirmButton, DialogButton, EditDialog, Field, FormDialog, Section, Table } from './parts.js';
 import { html, useState } from './vendor/preact.js';
 
 const COLUMNS = [
@@ -7,21 +7,33 @@ const COLUMNS = [
   ['Value', (tag) => tag.Value],
 ];
 
-function TagDialog({ api, id, tag, reload, close }) {
-  const [key, setKey] = useState(tag?.Key ?? '');
-  const [value, setValue] = useState(tag?.Value ?? '');
-  const submit = () => api.tag(id, { Key: key, Value: value }).then(reload);
-  const title = tag ? `Edit tag ${key}` : 'Add a tag';
+const VALUE = { label: 'Value', member: 'Tags[0].Value' };
+
+function AddDialog({ api, id, reload, close }) {
+  const [key, setKey] = useState('');
+  const [value, setValue] = useState('');
+  const submit = () => api.tag(id, { Key: key, Value: value }, true).then(reload);
   return html`
-    <${FormDialog} title=${title} action="Save" submit=${submit} close=${close}>
-      ${!tag && html`<${Field} label="Key" id="key" value=${key} change=${setKey} required />`}
-      <${Field} label="Value" id="value" value=${value} change=${setValue} />
+    <${FormDialog} title="Add a tag" action="Add" submit=${submit} close=${close}>
+      <${Field} label="Key" id="key" member="Tags[0].Key" value=${key} change=${setKey} required />
+      <${Field} ...${VALUE} id="value" value=${value} change=${setValue} />
     <//>
   `;
 }
 
+function TagDialog({ api, id, tag: { Key: key }, reload, close }) {
+  const read = async () => {
+    const { Tags: tags } = await api.fileSystem(id);
+    return { value: tags.find((tag) => tag.Key === key)?.Value ?? '' };
+  };
+  const save = ({ value }) => api.tag(id, { Key: key, Value: value }).then(reload);
+  const fields = (_, field) => html`<${Field} ...${VALUE} ...${field('value')} />`;
+  return html`<${EditDialog} title="Edit tag ${key}" ...${{ read, fields, save, close }} />`;
+}
+
 export function Tags({ api, id, fileSystem, reload }) {
   const editing = { dialog: TagDialog, api, id, reload };
+  const add = html`<${DialogButton} label="Add tag" ...${editing} dialog=${AddDialog} />`;
   const remove = (tag) => api.untag(id, tag.Key).then(reload);
   const actions = (tag) => html`
     <${DialogButton} label="Edit" about="tag ${tag.Key}" tag=${tag} ...${editing} />
@@ -30,7 +42,7 @@ export function Tags({ api, id, fileSystem, reload }) {
     <//>
   `;
   return html`
-    <${Section} title="Tags" actions=${html`<${DialogButton} label="Add tag" ...${editing} />`}>
+    <${Section} title="Tags" actions=${add}>
       <${Table}
         columns=${COLUMNS}
         rows=${fileSystem.Tags}

@@ -1,7 +1,7 @@
 // A file system's throughput mode, what the mode permits, and how long its credits last.
 import { bytes, duration, rate } from './format.js';
-import { DialogButton, Field, FormDialog, Problem, Select } from './parts.js';
-import { html, useState } from './vendor/preact.js';
+import { DialogButton, EditDialog, Field, Problem, Select } from './parts.js';
+import { html } from './vendor/preact.js';
 
 // Bursting at the full rate spends a new file system's credits in about this time.
 const WARN_SECONDS = 6 * 3600;
@@ -20,24 +20,21 @@ export const modeMembers = ({ mode, mibps }) => ({
   ProvisionedThroughputInMibps: mode === 'provisioned' ? Number(mibps) : undefined,
 });
 
-/** `choice` is { mode, mibps }. The empty mode is the cluster's default. */
-export function ModeFields({ choice, change, withDefault }) {
+/** `mode` and `mibps` are the properties of a field each. The empty mode is the cluster's default. */
+export function ModeFields({ mode, mibps, withDefault }) {
   return html`
     <${Select}
       label="Throughput mode"
-      id="mode"
-      value=${choice.mode}
-      change=${(mode) => change({ ...choice, mode })}
+      ...${mode}
       options=${Object.entries(withDefault ? { '': "The cluster's default", ...NAMES } : NAMES)}
-      hint=${HINTS[choice.mode]}
+      hint=${HINTS[mode.value]}
     />
     ${
-      choice.mode === 'provisioned' &&
+      mode.value === 'provisioned' &&
       html`<${Field}
         label="MiB per second"
-        id="mibps"
-        value=${choice.mibps}
-        change=${(mibps) => change({ ...choice, mibps })}
+        member="ProvisionedThroughputInMibps"
+        ...${mibps}
         type="number"
         min="1"
         step="any"
@@ -47,19 +44,18 @@ export function ModeFields({ choice, change, withDefault }) {
   `;
 }
 
-function ModeDialog({ api, id, fileSystem, meter, reload, close }) {
-  const [choice, setChoice] = useState({
-    mode: fileSystem.ThroughputMode,
-    mibps: fileSystem.ProvisionedThroughputInMibps ?? '',
-  });
-  const submit = () => api.updateFileSystem(id, modeMembers(choice)).then(reload);
+function ModeDialog({ api, id, meter, reload, close }) {
+  const read = async () => {
+    const { ThroughputMode: mode, ProvisionedThroughputInMibps: mibps = '' } = await api.fileSystem(id);
+    return { mode, mibps: String(mibps) };
+  };
+  const save = (values) => api.updateFileSystem(id, modeMembers(values)).then(reload);
   const turnsLimitsOn = !meter.Settings.Enforced && meter.Settings.Limits === 'default';
-  return html`
-    <${FormDialog} title="Change the throughput mode" action="Save" submit=${submit} close=${close}>
-      <${ModeFields} choice=${choice} change=${setChoice} />
-      ${turnsLimitsOn && html`<p>Saving turns the mode's limits on, if the cluster permits any.</p>`}
-    <//>
+  const fields = (_, field) => html`
+    <${ModeFields} mode=${field('mode')} mibps=${field('mibps')} />
+    ${turnsLimitsOn && html`<p>A change turns the mode's limits on, if the cluster permits any.</p>`}
   `;
+  return html`<${EditDialog} title="Change the throughput mode" ...${{ read, fields, save, close }} />`;
 }
 
 export function CreditWarning({ meter }) {

@@ -6,33 +6,15 @@ usage: console_test.py OPENEFS_BINARY
 """
 
 import json
-import os
 import re
-import shutil
 import socket
-import tempfile
-import unittest
 import urllib.error
 import urllib.request
 
 import dev
 import nfs
+from browser import BrowserTest, By, Keys
 from nfs_client import Client
-
-try:
-    from selenium import webdriver
-    from selenium.webdriver.chrome.service import Service
-    from selenium.webdriver.common.by import By
-    from selenium.webdriver.common.keys import Keys
-    from selenium.webdriver.support.ui import Select, WebDriverWait
-except ImportError:
-    dev.skip("python3-selenium is not installed")
-CHROMIUM, DRIVER = shutil.which("chromium"), shutil.which("chromedriver")
-if not (CHROMIUM and DRIVER):
-    dev.skip("chromium or chromium-driver is not installed")
-
-FLAGS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-         "--disable-component-update", "--disable-sync")
 
 # 10,000 file systems, of which the first 2,500 have two clients each. Counts how often the page looks at a client.
 EXTEND_LISTS = """
@@ -57,126 +39,7 @@ EXTEND_LISTS = """
     };"""
 
 
-def start_browser(directory):
-    options = webdriver.ChromeOptions()
-    options.binary_location = CHROMIUM
-    for flag in FLAGS + (("--no-sandbox",) if os.getuid() == 0 else ()):
-        options.add_argument(flag)
-    options.add_argument("--user-data-dir=" + os.path.join(directory, "browser"))
-    options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-    return webdriver.Chrome(service=Service(DRIVER), options=options)
-
-
-class ConsoleTest(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.directory = tempfile.mkdtemp(prefix="openefs-console-test-")
-        cls.dev = dev.Dev()
-        cls.key = (cls.dev.environment["AWS_ACCESS_KEY_ID"], cls.dev.environment["AWS_SECRET_ACCESS_KEY"])
-        cls.browser = start_browser(cls.directory)
-        cls.browser.set_script_timeout(dev.PATIENCE_S)
-
-    @classmethod
-    def tearDownClass(cls):
-        cls.browser.quit()
-        cls.dev.stop()
-        shutil.rmtree(cls.directory, ignore_errors=True)
-
-    def setUp(self):
-        # The console itself would sign in with the last test's key, and might store it again after it is cleared.
-        self.browser.get(self.dev.console_url + "main.js")
-        self.browser.execute_script("sessionStorage.clear()")
-        self.browser.get(self.dev.console_url)
-        self.browser.get_log("browser")  # what the test before has brought about
-
-    # ---- What a person does
-
-    def see(self, text, inside="body"):
-        """Waits until the text can be read somewhere in that element."""
-        def look(browser):
-            return any(text in found.text for found in browser.find_elements(By.CSS_SELECTOR, inside))
-        WebDriverWait(self.browser, dev.PATIENCE_S, ignored_exceptions=[Exception]).until(
-            look, f"nowhere in {inside}: {text}")
-
-    def gone(self, text):
-        WebDriverWait(self.browser, dev.PATIENCE_S, ignored_exceptions=[Exception]).until(
-            lambda browser: text not in browser.find_element(By.TAG_NAME, "main").text, f"still there: {text}")
-
-    def press(self, label, inside="body"):
-        """The button with these words, for those who see it or for those who hear it."""
-        def click(browser):
-            for button in browser.find_elements(By.CSS_SELECTOR, f"{inside} button"):
-                if label in (button.text, button.get_attribute("aria-label")) and button.is_enabled():
-                    button.click()
-                    return True
-            return False
-        WebDriverWait(self.browser, dev.PATIENCE_S, ignored_exceptions=[Exception]).until(click, f"no button {label}")
-
-    def type(self, text):
-        """Into whatever has the keyboard."""
-        self.browser.switch_to.active_element.send_keys(text)
-
-    def choose(self, field, words):
-        Select(self.browser.find_element(By.ID, field)).select_by_visible_text(words)
-
-    def sign_in(self, key=None):
-        identity, secret = key or self.key
-        self.see("Access key ID")
-        self.type(identity + Keys.TAB)
-        self.type(secret + Keys.ENTER)
-
-    def command_in(self, zone):
-        """The zone's first command, or "" while it has none. One script, because the page redraws itself."""
-        return self.browser.execute_script("""
-            const line = [...document.querySelectorAll(".zone-line")].find(each => each.innerText.startsWith(arguments[0]));
-            return line?.querySelector("code")?.innerText ?? "";""", zone)
-
-    def click(self, path):
-        WebDriverWait(self.browser, dev.PATIENCE_S, ignored_exceptions=[Exception]).until(
-            lambda browser: browser.find_element(By.XPATH, path).click() is None, f"nothing at {path}")
-
-    def tick(self, label):
-        self.click(f"//dialog//label[normalize-space()='{label}']")
-
-    def open_tab(self, label):
-        self.click(f"//nav[@class='tabs']/a[normalize-space()='{label}']")
-
-    def fill_in(self, button, *texts):
-        """Opens a dialog, types into its fields and submits it."""
-        self.press(button)
-        self.see("Cancel", "dialog")
-        self.type(Keys.TAB.join(texts))
-        self.submit()
-
-    def submit(self):
-        self.click("//dialog//button[@type='submit' and not(@disabled)]")
-        WebDriverWait(self.browser, dev.PATIENCE_S).until(
-            lambda browser: not browser.find_elements(By.CSS_SELECTOR, "dialog:not(:has(.problem))"))
-        self.assertEqual([open_one.text for open_one in self.browser.find_elements(By.TAG_NAME, "dialog")], [])
-
-    def open_new(self, name, tab):
-        """Returns the id of a new file system and its first mount target."""
-        taken = [each.get("Name") for each in self.dev.client("efs").describe_file_systems()["FileSystems"]]
-        self.assertNotIn(name, taken, "the link below would lead to another test's file system")
-        made = json.loads(self.dev.run("fs", "create", name, "--json").stdout)
-        self.sign_in()
-        self.click(f"//a[normalize-space()='{name}']")
-        self.open_tab(tab)
-        return made["FileSystemId"], made["MountTargets"][0]
-
-    def mount(self, target):
-        return nfs.mount(target["IpAddress"], self.dev.nfs_port)
-
-    def inject(self, state, **members):
-        """Adds members to what the API says about anything in this state, for faults that take long to bring about."""
-        self.browser.execute_script("""
-            const [state, members] = arguments;
-            Response.prototype.json = async function () {
-              return JSON.parse(await this.text(), (_, value) => value?.Status === state ? {...value, ...members} : value);
-            };""", state, members)
-
-    # ---- Tests
-
+class ConsoleTest(BrowserTest):
     def test_history(self):
         _, target = self.open_new("graphed", "History")
         with self.mount(target) as client:
@@ -202,8 +65,7 @@ class ConsoleTest(unittest.TestCase):
         self.see("24 snapshots")
         self.fill_in("Set schedule", "", "168")
         self.see("168 snapshots")
-        self.press("Set schedule")
-        self.see("Cancel", "dialog")
+        self.open_dialog("Set schedule")
         self.assertEqual(self.browser.find_element(By.ID, "kept").get_attribute("value"), "168")
         self.type(Keys.TAB + "5")
         self.see("It keeps 168 now. Its oldest snapshots will be deleted.", "dialog")
@@ -369,7 +231,7 @@ class ConsoleTest(unittest.TestCase):
         self.see("2 of 5")
         self.fill_in("Delete the quota of the file system")
         self.see("No quotas")
-        self.assert_quiet()
+        self.assert_quiet(but=r"quotas\?Directory=.* status of 404")  # the form asks for the quota in force
 
     def test_default_quotas(self):
         _, target = self.open_new("homes", "Quotas")
@@ -387,7 +249,7 @@ class ConsoleTest(unittest.TestCase):
         self.fill_in("Delete the quota of each directory in /")
         self.gone("1 of 9")
         self.see("2 of 4")
-        self.assert_quiet()
+        self.assert_quiet(but=r"quotas\?Directory=.* status of 404")
 
     def test_tags(self):
         made, _ = self.open_new("tagged", "Tags")
@@ -401,12 +263,14 @@ class ConsoleTest(unittest.TestCase):
 
     def test_policy(self):
         _, target = self.open_new("guarded", "Policy")
-        self.press("Edit policy")
+        self.open_dialog("Edit policy")
         self.click("//textarea")
         self.type(Keys.CONTROL + "a" + Keys.NULL + "{,}")
         self.press("Save", "dialog")
         self.see("line 1, column 2", "dialog .problem")
-        self.tick("Enforce read-only access by default")
+        self.press("Cancel")
+        self.open_dialog("Change restrictions")
+        self.tick("Enforce read-only access")
         self.press("Save", "dialog")
         self.see("ClientMount", "pre")
         with self.mount(target) as client:
@@ -421,7 +285,7 @@ class ConsoleTest(unittest.TestCase):
         self.fill_in("Add rule to office", "10.9.0.0/16")
         self.see("tcp 2049 from 10.9.0.0/16")
         self.fill_in("Members of office", "10.9.0.1, 10.9.1.0/24")
-        self.press(f"Change the groups of {target['IpAddress']}")
+        self.open_dialog(f"Change the groups of {target['IpAddress']}")
         self.tick("office")
         self.tick("default")
         self.submit()
@@ -452,7 +316,7 @@ class ConsoleTest(unittest.TestCase):
         with socket.create_connection((address, self.dev.nfs_port), timeout=10):
             pass
         self.click("//label[normalize-space()='TLS']")
-        self.see(f",noresvport,xprtsec=tls {address}:/ /mnt")
+        self.see(f",X-mount.mkdir,xprtsec=tls {address}:/ /mnt")
 
         self.press("Create access point")
         self.type("ann" + Keys.TAB)
@@ -485,11 +349,11 @@ class ConsoleTest(unittest.TestCase):
         self.see("2.1 TiB", ".figure")
         self.see("mount -t nfs4 ", ".zone-line:only-child")
         with self.dev.load(re.search(r"(\S+):/ /mnt/efs/[\w-]+$", self.command_in("az-b")).group(1)):
-            self.press("Change mode")
+            self.open_dialog("Change mode")
             self.choose("mode", "Provisioned")
             self.browser.find_element(By.ID, "mibps").send_keys("120.25" + Keys.ENTER)
             self.see("120 MiB/s", ".figure")
-            self.press("Change life cycle")
+            self.open_dialog("Change life cycle")
             self.choose("IAAfterDays", "After 30 days without access")
             self.press("Save", "dialog")
             self.see("Files move to Infrequent Access after 30 days")
@@ -578,7 +442,7 @@ class ConsoleTest(unittest.TestCase):
         self.see("Healthy", ".verdict")
         self.see("Data: at risk. All copies are on one host.", ".verdict")
         self.see("openefs cluster backup-keys", ".verdict")
-        self.see("127.0.0.1", "td")
+        self.see("127.0.0.1", "[aria-label='Hosts'] th")
         self.assert_quiet()
 
     def test_a_bucket_is_shown_only_if_there_is_one(self):
@@ -638,10 +502,6 @@ class ConsoleTest(unittest.TestCase):
         self.assertEqual(said["vanilla"], "5fa00fa31553b73ebf1942676e86291e8372ff2a2260956d9b8aae1d763fbf31")
         self.assertEqual(said["query"], "b97d918cfa904a5beff61c982a1b6f458b799221646efd99d3219ec94cdf2500")
         self.assertEqual(said["encoded"], "a%2Bb=%C3%A4%20%21%27%28%29%2A&b=~")
-
-    def assert_quiet(self):
-        """Nothing was refused by the page's own policy, and no script has failed."""
-        self.assertEqual([entry["message"] for entry in self.browser.get_log("browser")], [])
 
 
 # Only members that the server has sent get the values in `numbers`.

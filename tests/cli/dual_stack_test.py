@@ -26,7 +26,7 @@ import botocore.credentials
 import dns.message
 import dns.query
 
-import console_test
+import browser
 import dev
 import nfs
 import nfs_client
@@ -303,7 +303,7 @@ class DualStack(unittest.TestCase):
         cluster.command("fsck")
 
 
-class InConsole(console_test.ConsoleTest):
+class InConsole(browser.BrowserTest):
     def test_dual_stack(self):
         self.dev.run("cluster", "add-subnet", *(f"{zone}={cidr}" for zone, cidr in RANGES.items())).check_returncode()
         ec2 = self.dev.client("ec2")
@@ -317,8 +317,10 @@ class InConsole(console_test.ConsoleTest):
         for shown in "proto=tcp,", "proto=tcp6,", "'[fd00:a:3::1":
             self.see(shown, ".zone-line")
         targets = {each["AvailabilityZoneName"]: each for each in json.loads(self.dev.run("mount-target", "list", "both", "--json").stdout)}
-        self.dev.run("mount-target", "delete", targets["az-b"]["MountTargetId"]).check_returncode()
-        self.press("Add IPv6 only in az-b")
+        self.fill_in(f"Delete the mount target {targets['az-b']['IpAddress']}")
+        self.open_dialog("Add a mount target in az-b")
+        self.choose("address-type", "IPv6 only")
+        self.submit()
         wait_for(lambda: "'[fd00:a:2::" in self.command_in("az-b"), "the only command is for IPv6")
         self.open_tab("Security groups")
         self.see(f"{targets['az-a']['IpAddress']}, {targets['az-a']['Ipv6Address']}")
