@@ -188,6 +188,8 @@ class Copies(unittest.TestCase):
 
         west.restrict(replica, west.group(STRANGER + "/32"))
         self.soon(lambda: west.ask(address, STRANGER), SECRET)
+        # EFS's own action gives it the default group, where `mount-target create` would keep the former ones.
+        east.efs.create_mount_target(FileSystemId=source, SubnetId=east.ec2.describe_subnets()["Subnets"][0]["SubnetId"])
         self.assertEqual(east.readers(source), {ANN, STRANGER})
         east.command("replication", "protection", source, "off")
         west.replicate(replica, "--region", east.region, "--to", source)
