@@ -27,7 +27,6 @@
 #include "server/exports/address_keeper.h"
 #include "server/exports/export_table.h"
 #include "server/exports/front_end_agent.h"
-#include "server/exports/host_networks.h"
 #include "server/exports/mount_listeners.h"
 #include "server/exports/server_names.h"
 #include "server/exports/standby_zones.h"
@@ -189,19 +188,16 @@ class FrontEndImpl final : public FrontEnd {
     tls_ = std::make_shared<TlsSwitch>(
         metadata::CertificateSource{options_.tls_certificate, options_.tls_key},
         options_.dns_suffix, server_.get(), vault_.get(), stop_);
-    const auto host_networks = std::make_shared<HostNetworkReporter>(
-        ServingPlace{options_.az,
-                     options_.tunnel_only ? std::vector<std::string>() : options_.listen,
-                     options_.mount_target_interface},
-        &services_->metadata(), clock_, stop_);
+    ServingPlace place = {options_.az, options_.listen, options_.mount_target_interface};
+    if (options_.tunnel_only) place = {};
     return std::make_unique<ExportTable>(
         services_.get(), vault_.get(), stop_, options_.outside_kms, configured, server_->port(),
-        [listeners = listeners_, standby = standby_, names = names_, tls = tls_,
-         host_networks](const std::vector<metadata::Record>& news) {
+        std::move(place),
+        [listeners = listeners_, standby = standby_, names = names_,
+         tls = tls_](const std::vector<metadata::Record>& news) {
           names->Update(news);
           tls->Take(news);
           if (standby != nullptr) standby->Update(news);
-          host_networks->Take(news);
           if (listeners != nullptr) listeners->Take(news);
         });
   }

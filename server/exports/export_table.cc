@@ -93,12 +93,14 @@ void SetFileAudit(const pb::EfsFileSystem& file_system, const Arrival& arrival, 
 ExportTable::ExportTable(Services* services, metadata::Vault* vault,
                          std::shared_ptr<StopSignal> stop, metadata::KeyServicePtr outside_kms,
                          const std::vector<std::string>& configured, uint16_t nfs_port,
+                         ServingPlace place,
                          std::function<void(const std::vector<metadata::Record>&)> on_records)
     : services_(services),
       outside_kms_(std::move(outside_kms)),
       nfs_port_(nfs_port),
       own_keys_(vault, &records_, stop),
-      identifier_(vault, &records_, &services->clock(), std::move(stop)),
+      identifier_(vault, &records_, &services->clock(), stop),
+      host_networks_(std::move(place), &services->metadata(), &services->clock(), std::move(stop)),
       records_(
           &services->metadata(),
           {efs_keys::Addresses(), efs_keys::AllMountTargets(), efs_keys::AllFileSystems(),
@@ -107,6 +109,7 @@ ExportTable::ExportTable(Services* services, metadata::Vault* vault,
            efs_keys::AllAccessPointDeletions(), home_directory_keys::AllUserGroups()},
           [this, on_records = std::move(on_records)](const std::vector<metadata::Record>& news) {
             own_keys_.Take(news);
+            host_networks_.Take(news);
             metadata::ForgetDeletedFileSystems(news, outside_kms_.get());
             const auto matters = [this](const auto& record) { return Matters(record); };
             // Counting looks at all of them, as the index needs it.
@@ -193,9 +196,7 @@ absl::Status ExportTable::Admits(const Destination& to, const Arrival& arrival) 
   if (IsOwnHost(arrival) || IsInheritedClient(to.file_system, target, arrival.peer) ||
       admits(false).ok())
     return absl::OkStatus();
-  const auto hosts = FindRecord<pb::HostNetworks>(records_, efs_keys::HostNetworks());
-  return metadata::CheckClientNetworks(Settings(), hosts.value_or(pb::HostNetworks()),
-                                       arrival.peer);
+  return metadata::CheckClientNetworks(Settings(), host_networks_.networks(), arrival.peer);
 }
 
 boost::asio::awaitable<bool> ExportTable::Identify(std::optional<std::string> certificate,

@@ -24,6 +24,7 @@
 #include "proto/maintenance.pb.h"
 #include "proto/metadata.pb.h"
 #include "server/exports/client_identity.h"
+#include "server/exports/host_networks.h"
 #include "server/exports/mount_target_index.h"
 #include "server/exports/policy_cache.h"
 #include "server/exports/user_group_tables.h"
@@ -45,7 +46,7 @@ class ExportTable final : public ExportSource {
   // destroyed.
   ExportTable(Services* services, metadata::Vault* vault, std::shared_ptr<StopSignal> stop,
               metadata::KeyServicePtr outside_kms, const std::vector<std::string>& configured,
-              uint16_t nfs_port,
+              uint16_t nfs_port, ServingPlace place,
               std::function<void(const std::vector<metadata::Record>&)> on_records);
 
   // The cluster as last heard of.
@@ -127,6 +128,7 @@ class ExportTable final : public ExportSource {
   mutable PolicyCache identity_policies_{policy::Kind::kIdentity};
   mutable VaultKeys own_keys_;
   ClientIdentifier identifier_;
+  HostNetworkReporter host_networks_;
   metadata::RecordWatcher records_;  // last: its thread uses the rest
 };
 

@@ -48,6 +48,7 @@ std::set<std::string> ServingDevices(const ServingPlace& place,
 std::vector<std::string> PrivateNetworksOf(const ServingPlace& place,
                                            const std::vector<InterfaceAddress>& addresses,
                                            const pb::EfsNetwork& network) {
+  if (place.listen.empty() && place.floating_interface.empty()) return {};
   std::vector<std::string> ranges;  // of mount targets
   for (const pb::EfsNetwork::Subnet& subnet : network.subnets()) {
     for (std::string& range : metadata::RangesOf(subnet)) ranges.push_back(std::move(range));
@@ -85,6 +86,8 @@ HostNetworkReporter::HostNetworkReporter(ServingPlace place, metadata::MetadataC
       reported_{efs_keys::HostNetworks(), 0, ""} {}
 
 void HostNetworkReporter::Take(const std::vector<metadata::Record>& news) {
+  // A new cluster takes no records at first, and has a file system a moment later.
+  if (has_failed_ && !news.empty()) next_look_ms_ = 0;
   for (const metadata::Record& record : news) {
     if (record.key == efs_keys::HostNetworks()) {
       reported_ = record;
@@ -98,14 +101,18 @@ void HostNetworkReporter::Take(const std::vector<metadata::Record>& news) {
     next_look_ms_ = 0;
   }
   const int64_t now_ms = clock_->MonotonicMs();
-  if (now_ms < next_look_ms_ || place_.listen.empty() || settings_.host_networks_excluded()) return;
+  if (now_ms < next_look_ms_ || settings_.host_networks_excluded()) return;
   next_look_ms_ = now_ms + kLookMs;
-  Report();
+  has_failed_ = !Report().ok();
 }
 
-// If another front-end was faster, its record arrives as news. After an error, the next look tries
-// again.
-void HostNetworkReporter::Report() {
+pb::HostNetworks HostNetworkReporter::networks() const {
+  MutexLock lock(mu_);
+  return networks_;
+}
+
+// If another front-end was faster, its record arrives as news.
+absl::Status HostNetworkReporter::Report() {
   pb::HostNetworks all;
   if (!all.ParseFromString(reported_.value)) all.Clear();
   const std::vector<std::string> known = metadata::ClientNetworksOf({}, all);
@@ -118,13 +125,18 @@ void HostNetworkReporter::Report() {
     network.set_zone(place_.zone);
     added.push_back(block);
   }
-  if (added.empty()) return;
+  {
+    MutexLock lock(mu_);
+    networks_ = all;
+  }
+  if (added.empty()) return absl::OkStatus();
   const auto changed =
       store_.Change(metadata::RecordChange().Replace(reported_, all.SerializeAsString()));
   if (changed.value_or(false)) {
     Log(LogLevel::kInfo, "server.client_networks_added",
         {{"networks", metadata::NetworksText(added)}});
   }
+  return changed.status();
 }
 
 }  // namespace openefs::nfs4

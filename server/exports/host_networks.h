@@ -8,8 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "common/clock.h"
 #include "common/interface_list.h"
+#include "common/mutex.h"
 #include "metadata/client/record_store.h"
 #include "proto/efs.pb.h"
 
@@ -27,18 +29,20 @@ std::vector<std::string> PrivateNetworksOf(const ServingPlace& place,
                                            const std::vector<InterfaceAddress>& addresses,
                                            const pb::EfsNetwork& network);
 
-// One thread.
 class HostNetworkReporter {
  public:
   // `client` and `clock` outlive it.
   HostNetworkReporter(ServingPlace place, metadata::MetadataClient* client, const Clock* clock,
                       std::shared_ptr<StopSignal> stop);
 
-  // What RecordWatcher's callback hears. Blocks while there is something to add.
+  // What RecordWatcher's callback hears. Blocks while there is something to add. One thread.
   void Take(const std::vector<metadata::Record>& news);
 
+  // Those of all hosts, with its own even before the record has them. Any thread.
+  pb::HostNetworks networks() const ABSL_LOCKS_EXCLUDED(mu_);
+
  private:
-  void Report();
+  absl::Status Report() ABSL_LOCKS_EXCLUDED(mu_);
 
   const ServingPlace place_;
   const Clock* const clock_;
@@ -48,6 +52,10 @@ class HostNetworkReporter {
   pb::EfsNetwork network_;
   pb::EfsSettings settings_;
   int64_t next_look_ms_ = 0;
+  bool has_failed_ = false;
+
+  mutable Mutex mu_;
+  pb::HostNetworks networks_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace openefs::nfs4

@@ -176,13 +176,15 @@ TEST_CASE("the root of an access point is made when it is missing, and only then
   CHECK(all.List("a/b/c", 4096).names.size() == 1);
 }
 
-TEST_CASE("who has mounted through an access point goes on when it is deleted") {
+TEST_CASE("who has mounted through an access point is cut off when it is deleted") {
   SecureZone zone;
   const std::string id = zone.AddAccessPoint('1', "/home", 1001, 0700);
   FileClient client = zone.Files(Mount(id));
-  zone.Change(metadata::RecordChange().Remove(efs_keys::AccessPoint(kAccount, id)));
+  zone.Change(metadata::RecordChange()
+                  .Remove(efs_keys::AccessPoint(kAccount, id))
+                  .Put(efs_keys::AccessPointDeletions(id), id));
   CHECK(zone.Root(Mount(id)) == NFS4ERR_ACCESS);
-  CHECK(client.MakeDirectory("still here") == NFS4_OK);
+  CHECK(client.nfs().rpc().PeerCloses());
 }
 
 TEST_CASE("an access point has an address of its own, in clear text and over TLS") {
@@ -404,8 +406,8 @@ TEST_CASE("a mount target lets in whom one of its security groups lets in") {
   Await(lets_in);
   set_rule("10.0.0.0/8", 0, 65535);
   Await([&] { return !lets_in(); });
-  // Who was let in stays, as on EFS, and the other mount target has no groups.
-  CHECK(before.Run(before.InSession().PutRootFh()).status == NFS4_OK);
+  CHECK(before.rpc().PeerCloses());
+  // The other mount target has no groups.
   CHECK(NfsClient(zone.port(), kSecond).Run(Compound()).status == NFS4_OK);
 }
 
