@@ -26,7 +26,8 @@ for source in vers=3,nolock:/mnt/source vers=4.2:/ vers=3,nolock,noacl:/mnt/sour
     said=$(inside "${steps[2]}" 2>&1) && fail "a mount that hides ACLs is trusted"
     [[ $said == *"shows no ACLs"* ]] || fail "$said"
   else
-    said=$(inside "${steps[2]}" 2>&1) && [[ $said == *"8 files, of which 5 had an ACL and 4 were narrowed" ]] || fail "$source: $said"
+    said=$(inside "${steps[2]}" 2>&1) || fail "$source: $said"
+    [[ $said == *"8 files, of which 5 had an ACL and 4 were narrowed" ]] || fail "$source: $said"
     said=$(inside "${steps[3]}; ${steps[4]}; cd /mnt/new; stat -c '%n %a' * | xargs" 2>&1)
     [[ $said == "$wanted" ]] || fail "$source: $said"
   fi
