@@ -48,7 +48,7 @@ def steps(page, heading, names={}):
     """For each numbered step, the commands in its sentences."""
     items = re.findall(r"^\d\. (.*?)(?=^\S|\Z)", re.sub(BLOCK, "", sections(page)[heading], flags=re.M | re.S), re.M | re.S)
     return [[replaced(" ".join(span.split()), names) for span in re.findall(r"`([^`]+)`", item)
-             if re.match(r"(openefs|systemctl|install|mv|apt) ", span)] for item in items]
+             if re.match(r"(openefs|echo|systemctl|install|mv|apt) ", span)] for item in items]
 
 
 class ManualCase(kit.Case):
