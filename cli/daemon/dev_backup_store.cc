@@ -21,8 +21,9 @@ absl::Status SetDevBackupStore(metadata::RecordStore& records, const SealingKey&
   const std::string path = base + suffix;
 
   OPENEFS_RETURN_IF_ERROR(control::Decide(records, [&](control::Draft& draft) {
+    if (draft.FindText(control::kDevBackupStoreSuffix) == suffix) return false;
     draft.PutText(control::kDevBackupStoreSuffix, suffix);
-    return draft.FindText(control::kDevBackupStoreSuffix) != suffix;
+    return true;
   }));
   const absl::StatusOr<metadata::Record> current = records.Read(control::kCurrentBackupStore);
   if (!current.ok()) return current.status();

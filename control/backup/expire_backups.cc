@@ -66,8 +66,9 @@ absl::Status ForgetObsoleteBackupFailures(metadata::RecordStore& records) {
           if (job && draft.Find<pb::EfsFileSystem>(
                          efs_keys::FileSystem(job->account(), job->file_system())))
             return false;
+          if (draft.FindText(failure.key) != failure.value) return false;
           draft.Remove(failure.key);
-          return draft.FindText(failure.key) == failure.value;
+          return true;
         });
       });
 }

@@ -131,9 +131,10 @@ class ReportBackupsJob final : public Job {
     OPENEFS_RETURN_IF_ERROR(ReportAges(records, last_good_ms, now_ms, report));
     OPENEFS_RETURN_IF_ERROR(Decide(records, [&](Draft& draft) {
       const std::string bytes = report.SerializeAsString();
+      if (draft.FindText(backup_keys::kReport) == bytes) return false;
       bytes.empty() ? draft.Remove(backup_keys::kReport)
                     : draft.PutText(backup_keys::kReport, bytes);
-      return draft.FindText(backup_keys::kReport) != bytes;
+      return true;
     }));
     return RoundEnd::kDone;
   }
