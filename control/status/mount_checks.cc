@@ -13,7 +13,7 @@
 #include "control/resources/access_rules.h"
 #include "control/status/health_checks.h"
 #include "metadata/client/source_ports.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {

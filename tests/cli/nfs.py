@@ -58,6 +58,12 @@ class Client(nfs_client.Session):
         assert read == data, f"{name} holds other bytes than were written"
 
 
+class UserClient(Client):
+    """What any account can run, such as libnfs."""
+
+    privileged = False
+
+
 class TlsClient(Client):
     """It begins with the handshake, as stunnel does, and has no session until `create_session`."""
 

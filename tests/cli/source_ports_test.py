@@ -19,17 +19,12 @@ import launcher
 import nfs
 import nfs_client
 from copy_access_test import ALLOW, ANN, BOB, Cluster, deny
+from nfs import UserClient
 from nfs_client import ACCESS, OK, PUTROOTFH, u32
 from waiting import wait_for
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 EVERYBODY, ONLY_ROOT = {"root", "user"}, {"root"}
-
-
-class UserClient(nfs.Client):
-    """What any account can run, such as libnfs."""
-
-    privileged = False
 
 
 def mounts(kind, address, port, source=ANN):

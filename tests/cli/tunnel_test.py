@@ -196,7 +196,7 @@ class TunnelTest(TunnelCase):
     def test_only_root_reaches_the_relay(self):
         entrance = self.entrance(self.id)
         with self.assertRaises((ConnectionError, struct.error)):
-            nfs.Client(*entrance)
+            nfs.UserClient(*entrance)
         self.assertEqual((self.directory / "state" / "socket").stat().st_mode & 0o777, 0o600)
 
     def test_another_account_and_a_key_without_the_action_are_refused(self):

@@ -3,7 +3,7 @@
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "metadata/client/source_ports.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 
 namespace openefs::control::api {
 
