@@ -252,7 +252,10 @@ class Disasters {
     if (!injures_store_ || !fs::exists(top)) return;
     std::multimap<fs::file_time_type, fs::path> objects;
     for (const auto& entry : fs::recursive_directory_iterator(top)) {
-      if (entry.is_regular_file()) objects.emplace(entry.last_write_time(), entry.path());
+      // A store without its newest mark waits for an operator (tests/control/store_marks).
+      const bool is_mark = entry.path().string().find("z-mark-") != std::string::npos;
+      if (entry.is_regular_file() && !is_mark)
+        objects.emplace(entry.last_write_time(), entry.path());
     }
     if (objects.empty()) return;
     const fs::path victim = std::next(objects.begin(), Below(objects.size()))->second;
