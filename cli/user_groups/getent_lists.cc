@@ -1,6 +1,7 @@
 #include "cli/user_groups/getent_lists.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -102,6 +103,7 @@ class MembershipReader {
 
   // Groups list their members by name, so a name with several uids does not say whose they are.
   void Finish() {
+    NoteOtherSpellings();
     std::vector<absl::string_view> unknown;
     std::vector<std::string> shared;
     for (auto& [name, entry] : names_) {
@@ -131,6 +133,21 @@ class MembershipReader {
     std::vector<std::optional<uint32_t>> uids;  // unset: of a malformed line
     std::vector<uint32_t> gids;
   };
+
+  // Active Directory ignores case, and the C library does not. Other unknown members are usual.
+  void NoteOtherSpellings() {
+    std::map<std::string, absl::string_view> strangers;  // by the name in lower case
+    for (const auto& [name, entry] : names_) {
+      if (entry.uids.empty()) strangers[absl::AsciiStrToLower(name)] = name;
+    }
+    for (const auto& [name, entry] : names_) {
+      const auto stranger = strangers.find(absl::AsciiStrToLower(name));
+      if (entry.uids.empty() || stranger == strangers.end()) continue;
+      read_.warnings.push_back(
+          absl::StrCat("the member ", QuotedName(std::string(stranger->second)),
+                       " does not count as user ", QuotedName(std::string(name))));
+    }
+  }
 
   static std::string SharedNameText(absl::string_view name, const Named& entry) {
     const auto append = [](std::string* text, const std::optional<uint32_t>& uid) {

@@ -184,6 +184,10 @@ class UserGroups(Case):
         self.assert_refused(rf"the name 'ann' has several uids \(7, {ANN}\)", *words)
         self.assertEqual(list(self.table()), [BOB])
 
+    def test_a_member_in_another_case_is_named(self):
+        done = self.dev.run(*self.upload(groups([*SENT, PROJECT]) + groups([SECRET], "Bob,gone")))
+        self.assertEqual((done.returncode, done.stderr), (0, "warning: the member 'Bob' does not count as user 'bob'\n"))
+
     def test_lists_without_a_directorys_users_or_members_are_no_success(self):
         self.command(*self.upload(groups(SENT[:5])))
         self.assert_refused("the lists have no user in more than 16", *self.upload(groups([*SENT, PROJECT], "")))
