@@ -197,8 +197,9 @@ if(NOT OPENEFS_SANITIZE)
   openefs_cli_test(classes_test 600)
   openefs_cli_test(console_test 1200)
   set(console_safety_test ${python} ${CMAKE_CURRENT_SOURCE_DIR}/cli/console_safety_test.py $<TARGET_FILE:openefs> -v)
-  system_test("cli: console_safety_test" ${waiting_slots} 600 ${console_safety_test} Forms)
-  long_test("hosts: every action of the console" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled ${console_safety_test} EveryAction Hints)
+  system_test("cli: console_safety_test" ${waiting_slots} 600 ${console_safety_test}
+    Forms.test_every_form_is_saved_unchanged Forms.test_a_refused_deletion_changes_nothing)
+  long_test("hosts: every action of the console" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled ${console_safety_test} Forms EveryAction Hints)
   system_test("csi: controller" ${waiting_slots} 600
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/csi/controller_test.py $<TARGET_FILE:openefs> -v)
   openefs_cli_test(dev_test 600)
