@@ -135,7 +135,7 @@ class JoinTest(Hosts):
             with nfs.mount(address, NFS_PORT) as client:
                 status, = wait_for(lambda: {client.mkdir(b"salaries")} - {nfs.DELAY}, "an answer")
                 self.assertEqual(status, nfs.OK, "each address has its own file system")
-        self.assertIn("openefs cluster set --first-file-system closed", notices[-1])
+        self.assertIn("Client networks: 127.0.0.0/8.", notices[-1])
 
     def test_an_operator_adds_subnets_and_replaces_hosts(self):
         first, second, third, new = self.hosts[:4]
