@@ -28,10 +28,13 @@ absl::StatusOr<pb::AccessRules> AccessRulesToOffer(metadata::RecordStore& record
                                                    const pb::EfsReplication& replication,
                                                    const pb::EfsFileSystem& source) {
   OPENEFS_ASSIGN_OR_RETURN(pb::AccessRules rules, ReadAccessRules(records, source));
-  // Failing back from a replica that nobody mounts must not lock the original's clients out.
   const pb::InheritedAccess& inherited = source.inherited_access();
-  if (rules.no_mount_targets() && inherited.source() == replication.other_file_system()) {
-    CopyAdmittedClients(inherited.rules(), rules);
+  if (inherited.source() != replication.other_file_system()) return rules;
+  // A failback must not lock the original's clients out: not because nobody mounts the replica, and
+  // not by the defaults that the replica was created with.
+  if (rules.no_mount_targets()) CopyAdmittedClients(inherited.rules(), rules);
+  if (rules.no_mount_targets() || source.creation_token().starts_with(kReplicaTokenPrefix)) {
+    rules.set_client_networks_only(inherited.rules().client_networks_only());
     rules.set_privileged_ports(inherited.rules().privileged_ports());
   }
   return rules;

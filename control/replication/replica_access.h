@@ -7,6 +7,9 @@
 
 namespace openefs::control {
 
+// Of the creation token of a file system that was created as a replica.
+inline constexpr char kReplicaTokenPrefix[] = "replica-";
+
 // For an existing file system that becomes a destination. Its clients stay until the first sync.
 void BeginInheritingAccess(pb::EfsFileSystem& destination);
 

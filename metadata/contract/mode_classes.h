@@ -5,6 +5,9 @@
 
 namespace openefs::metadata {
 
+// The user and group that root becomes where it is squashed.
+inline constexpr uint32_t kSquashedId = 65534;
+
 // The file's group, if its members have other rights than everybody else. Otherwise 0.
 constexpr uint32_t DecidingGid(uint32_t mode, uint32_t gid) {
   return ((mode >> 3 ^ mode) & 07) != 0 ? gid : 0;

@@ -1,6 +1,7 @@
 #include "metadata/state/access_check.h"
 
 #include "common/check.h"
+#include "metadata/contract/mode_classes.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/client_table.h"
@@ -29,9 +30,12 @@ pb::FsError CheckSpecial(OperationContext& context, const pb::FileRef& file, boo
 }
 
 // An open outlasts a change of the file's mode, but not the loss of the group or of root's rights.
+// Only the opener can lose them. Linux sends COPY, ALLOCATE and SEEK as whoever has the descriptor.
 bool KeepsGrounds(const pb::Credentials& who, const pb::StateRecord& open) {
-  return !open.unchecked() && (!open.as_superuser() || IsSuperuser(who)) &&
-         (!open.has_as_member_of() || InGroup(who, open.as_member_of()));
+  const bool is_squashed = open.as_superuser() && who.uid() == kSquashedId;
+  const bool has_left = open.has_as_member_of() && who.uid() == open.opened_by() &&
+                        !InGroup(who, open.as_member_of());
+  return !open.unchecked() && !is_squashed && !has_left;
 }
 
 // What a client has opened by its delegation alone. It has looked at the mode bits then (RFC 8881

@@ -5,8 +5,8 @@
 
 #include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
+#include "metadata/contract/mode_classes.h"
 #include "server/nfs4/user_groups.h"
-#include "server/rpc/message.h"
 
 namespace openefs::nfs4 {
 namespace {
@@ -33,7 +33,7 @@ ExportScope MakeScope(const pb::ClusterSecrets& secrets, const ExportIdentity& i
 
 std::string_view BytesOf(const ExportScope& scope) { return {scope.data(), scope.size()}; }
 
-uint32_t NobodyIfRoot(uint32_t id) { return id == 0 ? rpc::kNobody : id; }
+uint32_t NobodyIfRoot(uint32_t id) { return id == 0 ? metadata::kSquashedId : id; }
 
 void SquashRoot(pb::Credentials* who) {
   who->set_uid(NobodyIfRoot(who->uid()));

@@ -42,7 +42,7 @@ class Notices(single_host.Case):
         self.expected, self.output = [], ""
 
         self.hosts = [self.new_host(number, data=2048) for number in (1, 2, 3)]
-        token = self.hosts[0].set_up("init", *self.hosts[0].options("az-a"))[1].split()[3]
+        token = self.hosts[0].set_up("init", *self.hosts[0].options("az-a"))[1].split()[1]
         for host, zone in zip(self.hosts[1:], ("az-b", "az-c")):
             self.assertEqual(host.set_up("join", token, *host.options(zone))[0], 0)
         wait_for(lambda: self.hosts[1].status()["verdict"] == "healthy", "healthy")

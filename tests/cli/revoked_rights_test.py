@@ -145,6 +145,13 @@ class RevokedRights(Case):
         self.assertEqual(self.client.read(self.file, opened), b"y")
         self.assertEqual(self.client.attributes(unrelated, CHANGE).take("Q"), change)
 
+    def test_a_descriptor_that_is_passed_on_stays_usable(self):
+        """Linux sends COPY, ALLOCATE and SEEK as the user who has the descriptor now."""
+        for opener in 0, BOB:
+            _, opened = self.client.become(opener).open(self.root, "project")
+            self.client.become(4242).write(self.file, 0, b"y", opened)
+            self.client.close(self.file, opened)
+
     def test_a_later_delegation_comes_with_a_change_attribute_that_the_client_has_not_seen(self):
         def moves_with_grant(file):
             before = self.client.attributes(file, CHANGE).read()

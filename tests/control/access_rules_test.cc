@@ -103,6 +103,22 @@ TEST_CASE("an open file system that becomes a replica is closed like its source"
   CHECK(replica.client_networks_only());
 }
 
+TEST_CASE("a failback does not give the original its replica's defaults", "[access]") {
+  const bool is_replica = GENERATE(false, true);
+  ApiWorld world;
+  const std::string id = world.MakeFileSystem(is_replica ? "replica-1" : "original");
+  AddOpenMountTarget(world, id);
+  pb::EfsFileSystem source = world.Record(id);
+  source.set_source_ports(pb::EfsFileSystem::PRIVILEGED_PORTS);
+  source.mutable_inherited_access()->set_source("fs-other");
+  source.mutable_inherited_access()->mutable_rules()->set_any_client(true);
+  pb::EfsReplication replication;
+  replication.set_other_file_system("fs-other");
+  const pb::AccessRules offered = AccessRulesToOffer(world.records, replication, source).value();
+  CHECK(offered.privileged_ports() == !is_replica);
+  CHECK(offered.client_networks_only() == !is_replica);
+}
+
 TEST_CASE("rules that do not fit a record are cut down to closed ones", "[access]") {
   const int policies = GENERATE(1, 2);
   ApiWorld world;

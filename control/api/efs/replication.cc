@@ -29,8 +29,6 @@ namespace {
 // Terraform gives up at the first ERROR, so a passing fault only shows in StatusMessage.
 constexpr uint64_t kErrorStatusAfterMs = 300'000;
 
-constexpr char kReplicaTokenPrefix[] = "replica-";
-
 pb::PeerRequest::Prepare::Encryption EncryptionLevelOf(const pb::EfsFileSystem& file_system) {
   if (file_system.master_key().empty()) return pb::PeerRequest::Prepare::NONE;
   return file_system.encrypted_by_default() ? pb::PeerRequest::Prepare::BY_DEFAULT

@@ -200,7 +200,10 @@ void AddGrounds(const OperationContext& context, const pb::Open& request, const 
   const pb::InodeRecord& file = target.file.record;
   if (IsSuperuser(who)) return open->set_as_superuser(true);
   if (who.uid() == file.uid()) return;
-  if (InGroup(who, file.gid())) open->set_as_member_of(file.gid());
+  if (InGroup(who, file.gid())) {
+    open->set_as_member_of(file.gid());
+    if (!open->counted()) open->set_opened_by(who.uid());
+  }
   // Linux cannot give a delegation back if its claim is refused.
   if (request.has_delegation() && CheckPermission(context, request, target.file) != pb::FS_OK) {
     open->set_unchecked(true);
