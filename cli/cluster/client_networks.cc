@@ -7,16 +7,25 @@
 #include "metadata/client/client_networks.h"
 
 namespace openefs::cli {
+namespace {
 
-void AddClientNetworksOption(CLI::App& command, std::vector<std::string>* networks) {
-  command
-      .add_option("--client-networks", *networks,
-                  "All networks whose clients may mount by default, such as "
-                  "hosts,10.8.0.0/16,2001:db8::/48. `hosts`, the default, stands for the hosts' "
-                  "own private networks")
-      ->allow_extra_args(false)
-      ->delimiter(',')
-      ->transform(CLI::Validator(ParseClientNetworkOption, "NETWORK"));
+CLI::Option* AsNetworkList(CLI::Option* option) {
+  return option->allow_extra_args(false)->delimiter(',')->transform(
+      CLI::Validator(ParseClientNetworkOption, "NETWORK"));
+}
+
+}  // namespace
+
+CLI::Option* AddClientNetworksOption(CLI::App& command, std::vector<std::string>* networks) {
+  return AsNetworkList(command.add_option(
+      "--client-networks", *networks,
+      "All networks whose clients may mount by default, such as hosts,10.8.0.0/16,2001:db8::/48. "
+      "`hosts`, the default, stands for the hosts' own private networks"));
+}
+
+CLI::Option* AddFurtherNetworksOption(CLI::App& command, std::vector<std::string>* networks) {
+  return AsNetworkList(command.add_option("--add-client-networks", *networks,
+                                          "Further client networks, beside the present ones"));
 }
 
 void PrintClientNetworksNotice(metadata::MetadataClient& client) {

@@ -9,7 +9,8 @@
 
 namespace openefs::cli {
 
-void AddClientNetworksOption(CLI::App& command, std::vector<std::string>* networks);
+CLI::Option* AddClientNetworksOption(CLI::App& command, std::vector<std::string>* networks);
+CLI::Option* AddFurtherNetworksOption(CLI::App& command, std::vector<std::string>* networks);
 
 // Says who can mount the first file system. It prints nothing if the cluster does not answer.
 void PrintClientNetworksNotice(metadata::MetadataClient& client);

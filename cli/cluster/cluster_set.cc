@@ -1,5 +1,6 @@
 // `openefs cluster set`: settings that hold for a whole cluster, at once.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -31,6 +32,7 @@ struct SetOptions {
   std::string throughput_limits;
   std::string first_file_system;
   std::vector<std::string> client_networks;
+  std::vector<std::string> further_networks;
   std::string df;
   std::optional<uint32_t> file_systems_per_account;
   std::optional<uint64_t> pack_after_s;     // 0: never
@@ -60,6 +62,8 @@ absl::Status ChangeRecordedSettings(control::Draft& draft, metadata::MetadataCli
   }
   if (!options.client_networks.empty())
     OPENEFS_RETURN_IF_ERROR(control::SetClientNetworks(draft, options.client_networks));
+  if (!options.further_networks.empty())
+    OPENEFS_RETURN_IF_ERROR(control::AddClientNetworks(draft, options.further_networks));
   return control::ChangeSettings(draft, client, SettingChangesOf(options));
 }
 
@@ -101,9 +105,15 @@ absl::Status PrintSettings(metadata::RecordStore& records, const SetOptions& opt
     SafePrintf("df shows %s\n",
                options.df == "usable" ? "how much still fits on the disks" : "8 EiB, as on EFS");
   }
-  if (options.client_networks.empty()) return absl::OkStatus();
-  OPENEFS_ASSIGN_OR_RETURN(const auto now, control::ReadClientNetworks(records));
-  SafePrintf("client networks: %s\n", metadata::NetworksText(now));
+  if (options.client_networks.empty() && options.further_networks.empty()) return absl::OkStatus();
+  control::Draft draft(records, /*again=*/false);
+  const std::vector<std::string> now = control::ReadClientNetworks(draft);
+  const bool awaits_hosts =
+      std::ranges::count(options.client_networks, metadata::kHostNetworks) > 0 &&
+      control::ReadHostNetworks(draft).networks().empty();
+  OPENEFS_RETURN_IF_ERROR(draft.status());
+  SafePrintf("client networks: %s%s\n", metadata::NetworksText(now),
+             awaits_hosts ? " so far; the front-ends add their private networks" : "");
   return absl::OkStatus();
 }
 
@@ -160,7 +170,8 @@ void AddClusterSetCommand(CLI::App& cluster, int* exit_code) {
                    "Whether the hosts' own addresses serve the first file system, to the client "
                    "networks. Closing also cuts off the clients that are mounted there")
       ->check(CLI::IsMember({"open", "closed"}));
-  AddClientNetworksOption(*what, &options->client_networks);
+  CLI::Option* const all_networks = AddClientNetworksOption(*what, &options->client_networks);
+  AddFurtherNetworksOption(*what, &options->further_networks)->excludes(all_networks);
   what->add_option("--file-systems-per-account", options->file_systems_per_account,
                    "How many file systems an account may create through the API. 0: as the API "
                    "servers' configuration says, by default 1000")

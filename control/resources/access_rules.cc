@@ -11,7 +11,6 @@
 #include "common/policy/context.h"
 #include "common/text.h"
 #include "control/records/typed_records.h"
-#include "control/resources/client_networks.h"
 #include "control/resources/security_groups.h"
 #include "metadata/client/admission.h"
 #include "metadata/client/client_networks.h"
@@ -88,29 +87,40 @@ Blocks BlocksOfGroups(Draft& draft, const std::string& account, const std::set<s
 void SpellOut(IpFamily family, const std::vector<std::string>& networks, pb::AccessRules& rules) {
   if (!rules.client_networks_only() || !metadata::AdmitsAll(rules, family)) return;
   Blocks blocks;
-  for (const std::string& block : AdmittedBlocks(rules)) {
-    if (FamilyOf(block) != family) *blocks.Add() = block;
-  }
   for (const std::string& network : networks) {
     if (FamilyOf(network) == family) *blocks.Add() = network;
   }
-  rules.clear_any_client();
-  rules.clear_clients();
+  auto& clients = *rules.mutable_clients();
+  const auto is_covered = [&](const std::string& block) {
+    return block == AllAddresses(family) ||
+           (FamilyOf(block) == family && metadata::AnyContains(networks, block));
+  };
+  clients.erase(std::remove_if(clients.begin(), clients.end(), is_covered), clients.end());
+  if (family == IpFamily::kIpv4) rules.clear_any_client();
   AdmitBlocks(blocks, rules);
 }
 
-// "All addresses" does not include the blocks that rules name outside the client networks.
-void AdmitBeyondClientNetworks(const Blocks& named, const std::vector<std::string>& networks,
-                               pb::AccessRules& rules) {
-  Blocks beyond;
-  for (const std::string& block : named) {
+// Keeps narrower blocks beside "all addresses", which includes them only while they are client
+// networks.
+void KeepNamedBlocks(const Blocks& named, pb::AccessRules& rules) {
+  if (!rules.client_networks_only()) return;
+  for (const std::string& block : std::set(named.begin(), named.end())) {
     const IpFamily family = FamilyOf(block);
     if (block != AllAddresses(family) && metadata::AdmitsAll(rules, family) &&
-        !metadata::AnyContains(networks, block))
-      *beyond.Add() = block;
+        rules.clients_size() < kMaxAdmittedBlocks)
+      rules.add_clients(block);
   }
-  for (const std::string& block : beyond) SpellOut(FamilyOf(block), networks, rules);
-  AdmitBlocks(beyond, rules);
+}
+
+// Those of `a` and `b` that both have in their lists, or within a block of them.
+Blocks CommonNamedBlocks(pb::AccessRules a, pb::AccessRules b) {
+  for (const IpFamily family : kIpFamilies) {
+    SpellOut(family, {}, a);
+    SpellOut(family, {}, b);
+  }
+  Blocks common = BlocksWithin(a, b);
+  common.MergeFrom(BlocksWithin(b, a));
+  return common;
 }
 
 // A JSON escape could hide the condition key.
@@ -167,8 +177,10 @@ absl::StatusOr<pb::AccessRules> ReadAccessRules(metadata::RecordStore& records,
                                                 const pb::EfsFileSystem& file_system) {
   std::set<std::string> own_groups;
   std::set<std::string> limited_groups;  // of mount targets that admit only inherited clients
+  bool follows_source = false;
   const auto collect = [&](const pb::EfsMountTarget& target) {
     if (!target.access_point().empty()) return;  // its clients see only a part
+    follows_source |= metadata::FollowsSource(file_system, target);
     auto& groups = InheritsClientsOfAnyFamily(file_system, target) ? limited_groups : own_groups;
     groups.insert(target.security_groups().begin(), target.security_groups().end());
   };
@@ -186,14 +198,16 @@ absl::StatusOr<pb::AccessRules> ReadAccessRules(metadata::RecordStore& records,
     const bool is_limited = metadata::InheritsClients(file_system, {}, family);
     if (at_hosts) metadata::AdmitAll(family, is_limited ? limited : rules);
   }
-  const Blocks own_blocks = BlocksOfGroups(draft, account, own_groups, port);
+  Blocks own_blocks = BlocksOfGroups(draft, account, own_groups, port);
   AdmitBlocks(own_blocks, rules);
   AdmitBlocks(BlocksOfGroups(draft, account, limited_groups, port), limited);
   const pb::AccessRules& inherited = file_system.inherited_access().rules();
   AdmitBlocks(BlocksWithin(limited, inherited), rules);
   AdmitBlocks(BlocksWithin(inherited, limited), rules);
   rules.set_client_networks_only(file_system.client_networks_only());
-  AdmitBeyondClientNetworks(own_blocks, ReadClientNetworks(draft), rules);
+  if (follows_source || (at_hosts && metadata::FollowsSource(file_system, {})))
+    own_blocks.MergeFrom(inherited.clients());
+  KeepNamedBlocks(own_blocks, rules);
   rules.set_privileged_ports(metadata::NeedsPrivilegedPort(file_system));
   rules.set_no_mount_targets(!at_hosts && file_system.mount_targets() == 0);
 
@@ -226,6 +240,7 @@ pb::AccessRules IntersectAccessRules(pb::AccessRules a, pb::AccessRules b,
                                        b.snapshot_directory_disabled());
   AdmitBlocks(BlocksWithin(a, b), both);
   AdmitBlocks(BlocksWithin(b, a), both);
+  KeepNamedBlocks(CommonNamedBlocks(a, b), both);
   std::set<std::string> known;
   for (const pb::AccessRules* rules : {&a, &b}) {
     for (const pb::AccessRules::Policy& each : rules->policies()) {

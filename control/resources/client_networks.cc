@@ -34,6 +34,17 @@ absl::StatusOr<std::vector<std::string>> ReadClientNetworks(metadata::RecordStor
   return networks;
 }
 
+absl::Status AddClientNetworks(Draft& draft, const std::vector<std::string>& networks) {
+  const pb::EfsSettings settings = ReadSettings(draft);
+  const auto& named = settings.named_client_networks();
+  std::vector<std::string> all(named.begin(), named.end());
+  if (!settings.host_networks_excluded()) all.emplace_back(metadata::kHostNetworks);
+  for (const std::string& each : networks) {
+    if (std::ranges::count(all, each) == 0) all.push_back(each);
+  }
+  return SetClientNetworks(draft, all);
+}
+
 absl::Status SetClientNetworks(Draft& draft, const std::vector<std::string>& networks) {
   if (networks.size() > kMostNamedNetworks) {
     return absl::InvalidArgumentError(

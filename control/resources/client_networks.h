@@ -18,5 +18,7 @@ pb::HostNetworks ReadHostNetworks(Draft& draft);
 // `networks` has CIDR blocks and perhaps metadata::kHostNetworks. Without that, the hosts' networks
 // are forgotten.
 absl::Status SetClientNetworks(Draft& draft, const std::vector<std::string>& networks);
+// The same, but it keeps those that there are.
+absl::Status AddClientNetworks(Draft& draft, const std::vector<std::string>& networks);
 
 }  // namespace openefs::control

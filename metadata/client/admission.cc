@@ -39,14 +39,18 @@ void AdmitAll(IpFamily family, pb::AccessRules& rules) {
   }
 }
 
+bool FollowsSource(const pb::EfsFileSystem& file_system, const pb::EfsMountTarget& target) {
+  return file_system.has_inherited_access() && !target.default_group_named() &&
+         !file_system.inherited_access().clients_overridden() &&
+         std::ranges::all_of(target.security_groups(), [&](const std::string& id) {
+           return id == DefaultSecurityGroupId(target.account());
+         });
+}
+
 bool InheritsClients(const pb::EfsFileSystem& file_system, const pb::EfsMountTarget& target,
                      IpFamily family) {
-  if (!file_system.has_inherited_access() || target.default_group_named()) return false;
-  const pb::InheritedAccess& inherited = file_system.inherited_access();
-  if (inherited.clients_overridden() || AdmitsAll(inherited.rules(), family)) return false;
-  return std::ranges::all_of(target.security_groups(), [&](const std::string& id) {
-    return id == DefaultSecurityGroupId(target.account());
-  });
+  return FollowsSource(file_system, target) &&
+         !AdmitsAll(file_system.inherited_access().rules(), family);
 }
 
 bool InheritsPolicies(const pb::EfsFileSystem& file_system) {

@@ -18,8 +18,10 @@ std::string DefaultSecurityGroupId(const std::string& account);
 // Rules for NFS name port 2049, so they also hold where front-ends listen at another `port`.
 bool CoversNfs(const pb::EfsSecurityGroup::Rule& rule, uint16_t port);
 
-// Whether a copy admits only its source's clients at `target`. Naming security groups ends that.
+// Whether a copy admits its source's clients at `target`. Naming security groups ends that.
 // An empty `target` stands for the hosts' own addresses, or for a mount target yet to be created.
+bool FollowsSource(const pb::EfsFileSystem& file_system, const pb::EfsMountTarget& target);
+// Whether it does, and the source has no rule for all addresses of this family.
 bool InheritsClients(const pb::EfsFileSystem& file_system, const pb::EfsMountTarget& target = {},
                      IpFamily family = IpFamily::kIpv4);
 

@@ -24,17 +24,14 @@ std::vector<std::string> ClientNetworksOf(const pb::EfsSettings& settings,
 
 absl::Status CheckClientNetworks(const pb::EfsSettings& settings, const pb::HostNetworks& hosts,
                                  const std::string& address) {
-  const auto& named = settings.named_client_networks();
-  std::vector<std::string> list(named.begin(), named.end());
-  const auto is_in = [&](const auto& network) { return AnyContains({network.cidr()}, address); };
-  const bool has_hosts = !settings.host_networks_excluded();
-  if (AnyContains(list, address) || (has_hosts && std::ranges::any_of(hosts.networks(), is_in)))
+  const auto is_named = [&](const std::string& block) { return AnyContains({block}, address); };
+  if (std::ranges::any_of(settings.named_client_networks(), is_named) ||
+      (!settings.host_networks_excluded() &&
+       std::ranges::any_of(hosts.networks(), is_named, &pb::HostNetworks::Network::cidr)))
     return absl::OkStatus();
-  if (has_hosts) list.emplace(list.begin(), kHostNetworks);
-  list.push_back(address.substr(0, address.find('%')));
   return absl::PermissionDeniedError(absl::StrCat(
-      "it is in no client network; if it is yours, run `openefs cluster set --client-networks ",
-      absl::StrJoin(list, ","), "`"));
+      "it is in no client network; if it is yours, run `openefs cluster set --add-client-networks ",
+      address.substr(0, address.find('%')), "`"));
 }
 
 bool AnyContains(const std::vector<std::string>& blocks, const std::string& inner) {

@@ -42,10 +42,10 @@ policy::Request AsMountOfSource(policy::Request mount, const pb::AccessRules::Po
 
 bool IsInheritedClient(const pb::EfsFileSystem& copy, const pb::EfsMountTarget& target,
                        const std::string& client) {
-  return metadata::InheritsClients(copy, target, FamilyOf(client)) &&
+  return metadata::FollowsSource(copy, target) &&
          std::ranges::any_of(copy.inherited_access().rules().clients(), [&](const auto& block) {
            const auto range = IpRange::Parse(block);
-           return range && range->Contains(client);
+           return range && range->prefix_length() > 0 && range->Contains(client);
          });
 }
 

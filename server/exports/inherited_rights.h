@@ -7,7 +7,7 @@
 
 namespace openefs::nfs4 {
 
-// Whether a copy admits only its source's clients at `target`, and this is one of them.
+// Whether a copy follows its source at `target`, and a rule of the source names this client.
 bool IsInheritedClient(const pb::EfsFileSystem& copy, const pb::EfsMountTarget& target,
                        const std::string& client);
 

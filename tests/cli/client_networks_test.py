@@ -87,10 +87,15 @@ class ClientNetworks(unittest.TestCase):
         target = self.new("--allow", "0.0.0.0/0,::/0")
         self.expect(target, "neighbour")
         fs = target["FileSystemId"]
-        self.assertIn("Clients in 10.77.0.0/24, fd00:77::/64, 10.99.0.7/32, fd00:99::7/128 can",
+        self.assertIn("Clients in 10.99.0.7/32, fd00:99::7/128, 10.77.0.0/24, fd00:77::/64 can",
                       self.dev.command("fs", "update", fs, "--allow", ",".join(["0.0.0.0/0", "::/0", *CLIENTS["other private"]])))
-        for each in target, self.new("--from", fs):
+        self.name_networks(",".join(["hosts", *CLIENTS["stranger"]]))
+        copy = self.new("--from", fs)
+        self.expect(copy, "neighbour", "other private", "stranger")
+        self.name_networks("hosts")
+        for each in target, copy:
             self.expect(each, "neighbour", "other private")
+            self.assertIn("Clients in 10.99.0.7/32, fd00:99::7/128, 10.77.0.0/24, fd00:77::/64 can", self.dev.command("fs", "describe", each["FileSystemId"]))
 
     def test_rules_for_the_vpc_and_the_subnet_admit_its_clients(self):
         vpc, = self.dev.ec2.describe_vpcs()["Vpcs"]
@@ -158,13 +163,14 @@ class ClientNetworks(unittest.TestCase):
         self.assertEqual(refusal.exception.args, (nfs_client.ACCESS,))
 
     def test_the_refusal_names_the_command_that_admits(self):
-        target, source = self.new(), CLIENTS["stranger"][0]
+        target = self.new()
 
-        def advice():
-            assert not self.dev.admits(target["IpAddress"], source)
-            return next((line for line in json.dumps(self.dev.json("cluster", "status")).split("`") if line.endswith("hosts," + source)), None)
-        self.dev.command(*wait_for(advice, "status explains it").split()[1:])
-        wait_for(lambda: self.dev.admits(target["IpAddress"], source), "the client is admitted")
+        def advice(source):
+            return next((line for line in json.dumps(self.dev.json("cluster", "status")).split("`") if line.endswith("networks " + source)), None)
+        self.expect(target, "neighbour")
+        for command in [wait_for(lambda: advice(source), "status explains it") for source in CLIENTS["stranger"]]:
+            self.dev.command(*command.split()[1:])
+        self.expect(target, "neighbour", "stranger")
 
 
 if __name__ == "__main__":

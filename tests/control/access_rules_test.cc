@@ -91,6 +91,10 @@ TEST_CASE("in an intersection, all addresses are only the client networks", "[ac
           (is_limited ? "10.0.1.0/24" : "10.0.0.0/8 203.0.113.0/24"));
   }
   CHECK(IntersectAccessRules(all, all, networks).any_client());
+  pb::AccessRules mixed = all;
+  mixed.add_clients("203.0.113.0/24");
+  CHECK(IntersectAccessRules(mixed, mixed, networks).clients_size() == (is_limited ? 1 : 0));
+  CHECK(IntersectAccessRules(mixed, all, networks).clients().empty());
 }
 
 TEST_CASE("an open file system that becomes a replica is closed like its source", "[access]") {
