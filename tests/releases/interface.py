@@ -1,5 +1,6 @@
 """What a build offers to programs, as sets of lines: commands, flags, JSON fields and metrics."""
 
+import concurrent.futures
 import json
 import re
 
@@ -109,13 +110,18 @@ def metrics(cluster, node):
 
 def observe(cluster, first):
     """The JSON and the metrics of a cluster under a short load. Some of them take a few calls to appear."""
-    report = cluster.run("bench", "small-write", "--server", "%s:%d" % cluster.server, "--seconds", "0.5", "--warmup-seconds", "0",
-                         "--sessions", "1", "--rate", "40", "--io-size", "32K", "--quiet", "--json", "-",
-                         "--server-pid", cluster.processes["frontend-1"].pid, "--server-dir", cluster.directory / "datanode-1",
-                         *(["--path", first] if cluster.release == FIRST else []))
-    lines = fields(json.loads(report), "json bench $") | answer(cluster, "cluster status")
+    def load():
+        return cluster.run("bench", "small-write", "--server", "%s:%d" % cluster.server, "--seconds", "0.5", "--warmup-seconds", "0",
+                           "--sessions", "1", "--rate", "40", "--io-size", "32K", "--quiet", "--json", "-",
+                           "--server-pid", cluster.processes["frontend-1"].pid, "--server-dir", cluster.directory / "datanode-1",
+                           *(["--path", first] if cluster.release == FIRST else []))
+    lines = fields(json.loads(load()), "json bench $") | answer(cluster, "cluster status")
     if cluster.release != FIRST:
-        lines |= answer(cluster, "top", "--once") | answer(cluster, "fs list") | answer(cluster, "fs usage")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            top = pool.submit(answer, cluster, "top", "--once")
+            while not top.done():  # it shows only its last seconds
+                load()
+        lines |= top.result() | answer(cluster, "fs list") | answer(cluster, "fs usage")
         for command in ("fs describe", "fs du", "mount-target list", "access-point list"):
             lines |= answer(cluster, command, "plain")
     if is_from(cluster.release, THIRD):
