@@ -20,7 +20,7 @@ import kit
 from kit import lab, wait_for
 from manual_commands_test import ManualCase
 
-import console_test  # kit has put their folder on the path
+import browser  # kit has put their folder on the path
 import nfs
 import nfs_client
 import terraform_test
@@ -120,8 +120,8 @@ class Ipv4(ManualCase):
             lab.run("terraform", *words, "-input=false", cwd=self.directory, env={**os.environ, "CHECKPOINT_DISABLE": "1"}, timeout=600)
 
     def by_console(self):
-        page = console_test.ConsoleTest()
-        with console_test.start_browser(self.directory) as page.browser:
+        page = browser.BrowserTest()
+        with browser.start_browser(self.directory) as page.browser:
             page.browser.execute_cdp_cmd("Security.setIgnoreCertificateErrors", {"ignore": True})
             page.browser.get(self.console)
             page.sign_in(self.key)
