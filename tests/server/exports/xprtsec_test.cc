@@ -186,7 +186,8 @@ TEST_CASE("clear text cannot use or end the session of a TLS client", "[xprtsec]
   for (const size_t front_end : {0, 1}) {  // the second one has not seen the session
     NfsClient clear(zone.port(front_end), kFirst);
     CHECK(clear.Run(secure.Again().PutRootFh()).status == NFS4ERR_BADSESSION);
-    CHECK(clear.Run(Compound().Op(OP_BIND_CONN_TO_SESSION, bind)).status == NFS4ERR_BADSESSION);
+    CHECK(clear.Run(Compound().Op(OP_BIND_CONN_TO_SESSION, bind)).status ==
+          (demands_tls ? NFS4ERR_ACCESS : NFS4ERR_BADSESSION));
     CHECK(clear.Run(Compound().Op(OP_DESTROY_SESSION, session)).status == NFS4ERR_BADSESSION);
     CHECK(clear.Run(secure.CreateSession()).status != NFS4_OK);
   }
