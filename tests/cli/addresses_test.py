@@ -70,9 +70,9 @@ class Host(join_test.Host):
         ip(f"-n {self.namespace} address add {address}/16 dev eth0")
         ip("neighbour flush dev br0")
 
-    def set_up(self, *words):
+    def set_up(self, *words, typed=""):
         with inside(self.namespace):
-            return super().set_up(*words)
+            return super().set_up(*words, typed=typed)
 
     def start(self, role, config):
         with inside(self.namespace):
