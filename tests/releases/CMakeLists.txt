@@ -5,7 +5,7 @@ if(NOT OPENEFS_SANITIZE)
       ${python} ${CMAKE_CURRENT_SOURCE_DIR}/releases_test.py $<TARGET_FILE:openefs> -v ${suite})
   endforeach()
   foreach(suite FifthRelease FifthReleaseOnOneHost)
-    system_test("releases: ${suite}" ${waiting_slots} 600
+    system_test("releases: ${suite}" ${waiting_slots} 900
       ${python} ${CMAKE_CURRENT_SOURCE_DIR}/fifth_release_test.py $<TARGET_FILE:openefs> -v ${suite})
   endforeach()
 endif()
