@@ -28,6 +28,7 @@
 #include "common/store_directory.h"
 #include "control/backup/store_prober.h"
 #include "control/keys/access_key_admin.h"
+#include "control/membership/upgrade.h"
 #include "control/nodes/replica_admin.h"
 #include "control/notices/notifier.h"
 #include "control/outside_kms/outside_kms.h"

@@ -19,8 +19,8 @@
 #include "control/lifecycle/rewrite_run.h"
 #include "control/lifecycle/rewrite_share.h"
 #include "control/placement/headroom.h"
-#include "control/provisioning/bootstrap.h"
 #include "control/records/test_scale.h"
+#include "control/repair/define_groups.h"
 #include "control/scheduler/fence.h"
 
 namespace openefs::control {

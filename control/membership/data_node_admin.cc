@@ -10,8 +10,8 @@
 #include "control/nodes/readiness.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
-#include "control/provisioning/bootstrap.h"
 #include "control/records/system_client.h"
+#include "control/repair/define_groups.h"
 
 namespace openefs::control {
 namespace {

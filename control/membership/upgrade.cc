@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "control/provisioning/bootstrap.h"
 #include "control/records/system_client.h"
+#include "metadata/client/refusal.h"
 #include "metadata/contract/features.h"
 
 namespace openefs::control {
@@ -42,6 +42,17 @@ absl::Status CheckFrontEnds(metadata::MetadataClient& client, uint32_t rules) {
 }
 
 }  // namespace
+
+absl::Status RaiseRules(metadata::MetadataClient& client, GroupId group, uint32_t version) {
+  pb::Operation operation;
+  operation.mutable_raise_rules()->set_version(version);
+  const auto raised = Execute(client, group, std::move(operation));
+  return metadata::ExplainRefusal(raised.status(), [](pb::FsError error) {
+    if (error == pb::FS_EXIST) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat("setting the feature version: ", pb::FsError_Name(error)));
+  });
+}
 
 absl::Status UpgradeRules(metadata::MetadataClient& client, const MetadataNodes& nodes,
                           absl::FunctionRef<void(GroupId, uint32_t, uint32_t)> tell) {

@@ -9,6 +9,9 @@
 
 namespace openefs::control {
 
+// Lets rules take effect by which a group applies its entries. All its replicas must know them.
+absl::Status RaiseRules(metadata::MetadataClient& client, GroupId group, uint32_t version);
+
 // Blocks, and may be repeated. `tell` hears each group's version of the rules. Errors are one line:
 // a node does not answer, a group has no leader, a front-end is too old.
 absl::Status UpgradeRules(metadata::MetadataClient& client, const MetadataNodes& nodes,

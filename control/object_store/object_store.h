@@ -14,6 +14,9 @@
 
 namespace openefs::control {
 
+// Of requests without much data, such as deletions.
+inline constexpr int kParallelSmallRequests = 16;
+
 inline constexpr size_t kMaxObjectBytes = size_t{64} << 20;
 
 struct ListedObject {

@@ -4,9 +4,9 @@
 
 #include "common/log.h"
 #include "common/return_if_error.h"
-#include "control/provisioning/bootstrap.h"
 #include "control/provisioning/first_file_system.h"
 #include "control/provisioning/jobs.h"
+#include "control/repair/define_groups.h"
 #include "control/scheduler/job.h"
 
 namespace openefs::control {

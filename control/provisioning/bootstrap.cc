@@ -7,18 +7,16 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
 #include "common/clock.h"
 #include "common/random.h"
 #include "common/shards.h"
-#include "control/placement/placement_plan.h"
 #include "control/provisioning/adopt_file_systems.h"
 #include "control/provisioning/namespaces.h"
 #include "control/records/system_client.h"
 #include "control/records/typed_records.h"
-#include "control/repair/lost_groups.h"
+#include "control/repair/define_groups.h"
 #include "metadata/client/admission.h"
 #include "proto/efs_keys.h"
 
@@ -63,27 +61,6 @@ absl::StatusOr<pb::ClusterState> WaitForDataNodes(metadata::MetadataClient& clie
   }
 }
 
-using GroupPlan = absl::StatusOr<std::vector<pb::PlacementGroup>>;
-
-// After a recovery, files may use groups that the map lacks until grow_pools has restored them. A
-// new group with such an id would have other members, and perhaps another code.
-absl::Status Define(metadata::MetadataClient& client, const pb::ClusterState& state,
-                    absl::FunctionRef<GroupPlan(const std::set<uint16_t>& reserved)> make_plan,
-                    const std::shared_ptr<StopSignal>& signal) {
-  GroupPlan plan = make_plan({});
-  const bool was_recovered = state.map().membership_floor() != 0;
-  if (plan.ok() && !plan->empty() && was_recovered) {
-    OPENEFS_ASSIGN_OR_RETURN(const std::set<uint16_t> lost, FindLostGroups(signal, client, state));
-    plan = make_plan(lost);
-  }
-  if (!plan.ok()) return plan.status();
-  std::vector<pb::Operation> operations;
-  for (pb::PlacementGroup& group : *plan) {
-    *operations.emplace_back().mutable_define_placement_group()->mutable_group() = std::move(group);
-  }
-  return ExecuteAll(signal, client, kSystemGroup, std::move(operations));
-}
-
 // A user may create file systems before the cluster is formatted. None of them becomes the first.
 absl::Status LeaveOutUsersFileSystems(metadata::RecordStore& records, pb::ClusterState& state) {
   const auto known = ListTyped<pb::EfsFileSystem>(records, efs_keys::AllFileSystems());
@@ -112,37 +89,6 @@ absl::Status FormatCluster(metadata::MetadataClient& client, const std::string& 
   format->mutable_secrets()->set_write_verifier(SystemRandom::Get()->Bytes(kVerifierBytes));
   format->mutable_secrets()->set_server_owner(SystemRandom::Get()->Bytes(kSecretBytes));
   return ToStatus("formatting the cluster", Execute(client, kSystemGroup, std::move(operation)));
-}
-
-absl::Status DefinePlacementGroups(metadata::MetadataClient& client, const pb::ClusterState& state,
-                                   const Pool& pool, const std::shared_ptr<StopSignal>& signal) {
-  const auto plan = [&](const auto& reserved) {
-    return PlanMissingGroups(state.map(), pool, /*one_host=*/false, reserved);
-  };
-  return Define(client, state, plan, signal);
-}
-
-absl::Status DefineOneHostGroups(metadata::MetadataClient& client, const pb::ClusterState& state,
-                                 const std::shared_ptr<StopSignal>& signal) {
-  const auto plan = [&](const auto& reserved) {
-    return PlanMissingGroups(state.map(), Pool(), /*one_host=*/true, reserved);
-  };
-  return Define(client, state, plan, signal);
-}
-
-absl::Status WidenPool(metadata::MetadataClient& client, const Pool& pool, pb::Code code) {
-  const absl::StatusOr<pb::ClusterState> state = GetClusterState(client);
-  if (!state.ok()) return state.status();
-  const auto plan = [&](const auto& reserved) {
-    return PlanWiderGroups(state->map(), pool, code, reserved);
-  };
-  return Define(client, *state, plan, std::make_shared<StopSignal>());
-}
-
-absl::Status RaiseRules(metadata::MetadataClient& client, GroupId group, uint32_t version) {
-  pb::Operation operation;
-  operation.mutable_raise_rules()->set_version(version);
-  return ToStatus("setting the feature version", Execute(client, group, std::move(operation)));
 }
 
 absl::StatusOr<pb::FileSystem> Bootstrap(metadata::MetadataClient& client,

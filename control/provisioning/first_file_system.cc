@@ -10,6 +10,7 @@
 #include "control/provisioning/bootstrap.h"
 #include "control/provisioning/namespaces.h"
 #include "control/records/draft.h"
+#include "control/repair/define_groups.h"
 #include "control/resources/action.h"
 #include "control/resources/network.h"
 #include "metadata/client/source_ports.h"

@@ -10,7 +10,6 @@
 
 #include "absl/strings/match.h"
 #include "control/provisioning/adopt_file_systems.h"
-#include "control/provisioning/bootstrap.h"
 #include "control/provisioning/jobs.h"
 #include "control/provisioning/namespaces.h"
 #include "control/provisioning/root_mode.h"
@@ -18,6 +17,7 @@
 #include "control/records/follow_records.h"
 #include "control/records/system_client.h"
 #include "control/records/typed_records.h"
+#include "control/repair/define_groups.h"
 #include "control/resources/file_system_count.h"
 #include "control/resources/mount_target_removal.h"
 #include "control/resources/security_groups.h"

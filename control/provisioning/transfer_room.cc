@@ -10,7 +10,7 @@
 #include "control/nodes/data_nodes.h"
 #include "control/placement/headroom.h"
 #include "control/placement/standard_fill.h"
-#include "control/provisioning/bootstrap.h"
+#include "control/repair/define_groups.h"
 
 namespace openefs::control {
 

@@ -1,7 +1,6 @@
 #include "control/repository/archived_objects.h"
 
 #include "common/return_if_error.h"
-#include "control/repository/repository.h"
 #include "control/repository/task_group.h"
 
 namespace openefs::control {

@@ -15,9 +15,6 @@
 
 namespace openefs::control {
 
-// Of requests without much data, such as deletions.
-inline constexpr int kParallelSmallRequests = 16;
-
 struct PointName {
   std::string file_system;  // "fs-..." of the source
   std::string id;           // 1 to 64 letters, digits and hyphens; never reused

@@ -8,7 +8,7 @@
 
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
-#include "control/provisioning/bootstrap.h"
+#include "control/repair/define_groups.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/id_gap.h"
 #include "tests/moves/control_process.h"
