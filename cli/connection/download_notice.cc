@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/output/notice.h"
 #include "common/byte_size.h"
-#include "control/metering/meters.h"
+#include "control/records/meters.h"
 #include "control/records/system_client.h"
 
 namespace openefs::cli {

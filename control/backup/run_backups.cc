@@ -19,7 +19,7 @@
 #include "control/backup/suspension.h"
 #include "control/backup/verification.h"
 #include "control/backup_engine/stores.h"
-#include "control/metering/meters.h"
+#include "control/records/meters.h"
 #include "control/snapshots/catalog.h"
 #include "proto/efs_keys.h"
 

@@ -8,11 +8,11 @@
 
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
+#include "common/task_group.h"
 #include "control/object_store/s3_object_lock.h"
 #include "control/object_store/s3_store.h"
 #include "control/object_store/s3_versions.h"
 #include "control/repository/config.h"
-#include "control/repository/task_group.h"
 
 namespace openefs::control {
 namespace {

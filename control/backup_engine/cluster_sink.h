@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "common/task_group.h"
 #include "control/backup_engine/file_operations.h"
 #include "control/backup_engine/file_walker.h"
-#include "control/repository/task_group.h"
 
 namespace openefs::control {
 

@@ -6,9 +6,9 @@
 
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
+#include "common/task_group.h"
 #include "control/bucket/object_format.h"
 #include "control/repair/comparison.h"
-#include "control/repository/task_group.h"
 
 namespace openefs::control {
 namespace {

@@ -8,7 +8,7 @@
 #include "common/log.h"
 #include "common/return_if_error.h"
 #include "control/groups/migration.h"
-#include "control/metering/meters.h"
+#include "control/records/meters.h"
 #include "control/records/typed_records.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"

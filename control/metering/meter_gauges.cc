@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "common/metering/storage.h"
-#include "control/metering/meters.h"
+#include "control/records/meters.h"
 
 namespace openefs::control {
 namespace {

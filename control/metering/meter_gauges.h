@@ -11,7 +11,7 @@ namespace openefs::control {
 std::vector<metrics::GaugeTable::Column> MeterColumns();
 
 // A file system has only the gauges that mean something for it, which keeps a scrape of many small.
-// `meter` was read with kRecentMinutes (control/metering/meters.h).
+// `meter` was read with kRecentMinutes (control/records/meters.h).
 metrics::GaugeTable::Row MeterRow(const pb::MeterResult& meter, const pb::Throughput& effective,
                                   bool has_lifecycle);
 

@@ -8,7 +8,7 @@
 #include "common/random.h"
 #include "common/sigv4.h"
 #include "common/text.h"
-#include "control/metering/meters.h"
+#include "control/records/meters.h"
 #include "control/records/typed_records.h"
 #include "control/replication/configuration.h"
 #include "control/replication/consent.h"

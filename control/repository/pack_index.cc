@@ -6,7 +6,7 @@
 
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
-#include "control/repository/archived_objects.h"
+#include "control/object_store/archived_objects.h"
 #include "control/repository/encoding.h"
 #include "control/repository/pack.h"
 #include "control/repository/pack_listing.h"

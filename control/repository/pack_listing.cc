@@ -6,9 +6,9 @@
 #include "absl/strings/strip.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
+#include "common/task_group.h"
 #include "control/repository/encoding.h"
 #include "control/repository/pack.h"
-#include "control/repository/task_group.h"
 
 namespace openefs::control {
 namespace {

@@ -14,11 +14,11 @@
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
+#include "common/task_group.h"
 #include "control/repository/chunk_marker.h"
 #include "control/repository/encoding.h"
 #include "control/repository/marker_set.h"
 #include "control/repository/proven_points.h"
-#include "control/repository/task_group.h"
 
 namespace openefs::control {
 namespace {

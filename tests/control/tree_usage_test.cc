@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "control/metering/meters.h"
+#include "control/records/meters.h"
 #include "tests/control/groups.h"
 
 namespace openefs::control {

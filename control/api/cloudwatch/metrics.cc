@@ -5,7 +5,7 @@
 #include <vector>
 #include "common/metering/storage.h"
 #include "common/metering/throughput.h"
-#include "control/metering/meters.h"
+#include "control/records/meters.h"
 
 namespace openefs::control::cloudwatch {
 namespace {

@@ -12,7 +12,7 @@
 #include "control/api/efs/permissions.h"
 #include "control/api/efs/throughput.h"
 #include "control/http/json_text.h"
-#include "control/metering/meters.h"
+#include "control/records/meters.h"
 #include "control/resources/master_keys.h"
 #include "control/resources/network.h"
 #include "control/transfer/copy.h"

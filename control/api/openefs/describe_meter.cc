@@ -5,7 +5,7 @@
 #include "control/api/openefs/rates.h"
 #include "control/api/openefs/storage_classes.h"
 #include "control/http/json_text.h"
-#include "control/metering/meters.h"
+#include "control/records/meters.h"
 #include "control/resources/metadata_error.h"
 #include "metadata/client/effective_throughput.h"
 #include "proto/efs_keys.h"

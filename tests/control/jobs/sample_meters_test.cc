@@ -6,7 +6,7 @@
 #include "common/metering/throughput.h"
 #include "common/metrics/gauge_table.h"
 #include "control/metering/jobs.h"
-#include "control/metering/meters.h"
+#include "control/records/meters.h"
 #include "proto/efs_keys.h"
 #include "tests/control/jobs/job_on_groups.h"
 

@@ -1,4 +1,4 @@
-#include "control/metering/meters.h"
+#include "control/records/meters.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
-#include "control/repository/archived_objects.h"
+#include "control/object_store/archived_objects.h"
 
 #include "common/return_if_error.h"
-#include "control/repository/task_group.h"
+#include "common/task_group.h"
 
 namespace openefs::control {
 

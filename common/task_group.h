@@ -12,7 +12,7 @@
 #include "common/mutex.h"
 #include "common/worker_pool.h"
 
-namespace openefs::control {
+namespace openefs {
 
 // One thread calls it.
 class TaskGroup {
@@ -66,4 +66,4 @@ inline absl::Status RunInParallel(size_t count, int threads,
   return tasks.Wait();
 }
 
-}  // namespace openefs::control
+}  // namespace openefs
