@@ -8,7 +8,7 @@
 #include <string>
 
 #include "common/check.h"
-#include "control/repair/comparison.h"
+#include "control/cluster/repair/comparison.h"
 #include "datastore/node/disk_health.h"
 #include "datastore/node/index.h"
 #include "metadata/contract/mutations.h"

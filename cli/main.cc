@@ -15,7 +15,7 @@
 #include "cli/input/suggestion.h"
 #include "common/text.h"
 #include "common/this_build.h"
-#include "control/enrolment/join_token.h"
+#include "control/cluster/enrolment/join_token.h"
 #include "metadata/rules.h"
 
 namespace {

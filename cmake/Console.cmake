@@ -23,7 +23,7 @@ const std::vector<ConsoleFile>& ConsoleFiles() {
   return()
 endif()
 
-set(folder ${PROJECT_SOURCE_DIR}/control/console)
+set(folder ${PROJECT_SOURCE_DIR}/control/api/console)
 file(GLOB_RECURSE files CONFIGURE_DEPENDS ${folder}/*.html ${folder}/*.css ${folder}/*.js ${folder}/*.svg ${folder}/*.woff2)
 set(output ${PROJECT_BINARY_DIR}/console_files.cc)
 add_custom_command(OUTPUT ${output}

@@ -30,7 +30,7 @@ install(PROGRAMS ${deploy}/package/openefs ${deploy}/package/install ${deploy}/p
 install(PROGRAMS ${deploy}/package/after-install DESTINATION openefs/libexec)
 install(FILES ${made}/release DESTINATION openefs)
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION openefs/licenses RENAME openefs)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/control/console/vendor/licenses/ DESTINATION openefs/licenses/console)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/control/api/console/vendor/licenses/ DESTINATION openefs/licenses/console)
 
 # `install` copies these to the same paths below /usr.
 set(usr openefs/usr)

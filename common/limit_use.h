@@ -8,7 +8,7 @@
 
 namespace openefs {
 
-// `name` needs a row in control/status/limit_checks.cc. An empty `scope` is the cluster.
+// `name` needs a row in control/health/status/limit_checks.cc. An empty `scope` is the cluster.
 pb::LimitUse LimitUseOf(std::string name, uint64_t used, uint64_t limit, std::string scope = "");
 
 // Of this process, as counted within the last few seconds. The limit is the number at which

@@ -12,7 +12,7 @@
 #include "common/policy/checks.h"
 #include "common/text.h"
 #include "common/text_file.h"
-#include "control/keys/access_key_admin.h"
+#include "control/cluster/keys/access_key_admin.h"
 
 namespace openefs::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
-#include "control/keys/access_key_admin.h"
+#include "control/cluster/keys/access_key_admin.h"
 
 namespace openefs::cli {
 namespace {

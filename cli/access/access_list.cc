@@ -6,7 +6,7 @@
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/table.h"
-#include "control/keys/access_key_admin.h"
+#include "control/cluster/keys/access_key_admin.h"
 
 namespace openefs::cli {
 namespace {

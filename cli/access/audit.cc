@@ -12,8 +12,8 @@
 #include "cli/output/report.h"
 #include "cli/output/table.h"
 #include "common/assign_or_return.h"
-#include "control/audit/audit_log.h"
-#include "control/records/typed_records.h"
+#include "control/core/records/typed_records.h"
+#include "control/file_systems/audit/audit_log.h"
 
 namespace openefs::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/notice.h"
-#include "control/records/typed_records.h"
+#include "control/core/records/typed_records.h"
 
 namespace openefs::cli {
 namespace {

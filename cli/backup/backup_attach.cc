@@ -10,8 +10,8 @@
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/return_if_error.h"
-#include "control/backup/import.h"
-#include "control/status/phrases.h"
+#include "control/backup/service/import.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

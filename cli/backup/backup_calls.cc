@@ -11,7 +11,7 @@
 #include "absl/time/time.h"
 #include "cli/output/notice.h"
 #include "common/text.h"
-#include "control/status/phrases.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

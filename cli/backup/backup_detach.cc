@@ -8,8 +8,8 @@
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/return_if_error.h"
-#include "control/backup/import.h"
-#include "control/backup_engine/store_admin.h"
+#include "control/backup/engine/store_admin.h"
+#include "control/backup/service/import.h"
 
 namespace openefs::cli {
 namespace {

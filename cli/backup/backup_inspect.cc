@@ -10,7 +10,7 @@
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/table.h"
-#include "control/status/phrases.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

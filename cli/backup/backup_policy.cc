@@ -7,7 +7,7 @@
 #include "cli/connection/download_notice.h"
 #include "cli/input/command.h"
 #include "cli/output/safe_printf.h"
-#include "control/backup/plans.h"
+#include "control/backup/service/plans.h"
 
 namespace openefs::cli {
 namespace {

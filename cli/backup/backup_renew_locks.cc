@@ -9,8 +9,8 @@
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
-#include "control/backup_engine/bucket_admin.h"
-#include "control/status/phrases.h"
+#include "control/backup/engine/bucket_admin.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

@@ -12,9 +12,9 @@
 #include "common/assign_or_return.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
-#include "control/backup_engine/store_marks_layout.h"
-#include "control/repository/config.h"
-#include "control/repository/recovery_key.h"
+#include "control/backup/engine/store_marks_layout.h"
+#include "control/backup/repository/config.h"
+#include "control/backup/repository/recovery_key.h"
 
 namespace openefs::cli {
 namespace {

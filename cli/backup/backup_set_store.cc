@@ -17,11 +17,11 @@
 #include "common/helm_release.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
-#include "control/backup/store_change.h"
-#include "control/backup/store_prober.h"
-#include "control/bucket/bucket_records.h"
-#include "control/records/system_client.h"
-#include "control/status/phrases.h"
+#include "control/backup/service/store_change.h"
+#include "control/backup/service/store_prober.h"
+#include "control/core/records/system_client.h"
+#include "control/file_systems/bucket/bucket_records.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

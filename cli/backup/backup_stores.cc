@@ -7,7 +7,7 @@
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/table.h"
-#include "control/backup_engine/stores.h"
+#include "control/backup/engine/stores.h"
 
 namespace openefs::cli {
 namespace {

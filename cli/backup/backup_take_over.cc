@@ -9,8 +9,8 @@
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
-#include "control/backup/import.h"
-#include "control/backup_engine/stores.h"
+#include "control/backup/engine/stores.h"
+#include "control/backup/service/import.h"
 
 namespace openefs::cli {
 namespace {

@@ -10,9 +10,9 @@
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
-#include "control/backup/verification.h"
-#include "control/records/typed_records.h"
-#include "control/status/phrases.h"
+#include "control/backup/service/verification.h"
+#include "control/core/records/typed_records.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

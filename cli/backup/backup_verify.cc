@@ -13,9 +13,9 @@
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
-#include "control/backup_engine/verify.h"
-#include "control/repository/config.h"
-#include "control/status/phrases.h"
+#include "control/backup/engine/verify.h"
+#include "control/backup/repository/config.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

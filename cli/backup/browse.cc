@@ -18,9 +18,9 @@
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/api/backup/describe_file.h"
-#include "control/backup/recovery_points.h"
-#include "control/backup_engine/point_rows.h"
-#include "control/status/phrases.h"
+#include "control/backup/engine/point_rows.h"
+#include "control/backup/service/recovery_points.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

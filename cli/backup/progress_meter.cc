@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_format.h"
 #include "common/clock.h"
-#include "control/status/phrases.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "cli/connection/find_root_key.h"
 #include "common/assign_or_return.h"
-#include "control/records/system_client.h"
+#include "control/core/records/system_client.h"
 #include "metadata/rules.h"
 
 namespace openefs::cli {

@@ -21,8 +21,8 @@
 #include "common/files.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
-#include "control/backup_engine/stores.h"
-#include "control/object_store/descriptor.h"
+#include "control/backup/engine/stores.h"
+#include "control/web/object_store/descriptor.h"
 
 namespace openefs::cli {
 namespace {

@@ -11,7 +11,7 @@
 #include "cli/output/report.h"
 #include "common/assign_or_return.h"
 #include "common/text_file.h"
-#include "control/http/credentials.h"
+#include "control/web/http/credentials.h"
 
 namespace openefs::cli {
 namespace {

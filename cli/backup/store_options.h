@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/backup_engine/store_admin.h"
+#include "control/backup/engine/store_admin.h"
 
 namespace CLI {
 class App;

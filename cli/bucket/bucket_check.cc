@@ -7,10 +7,10 @@
 #include "cli/bucket/bucket_command.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
-#include "control/bucket/bucket_admin.h"
-#include "control/bucket/object_comparison.h"
-#include "control/bucket/object_format.h"
-#include "control/status/phrases.h"
+#include "control/file_systems/bucket/bucket_admin.h"
+#include "control/file_systems/bucket/object_comparison.h"
+#include "control/file_systems/bucket/object_format.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 

@@ -7,9 +7,9 @@
 #include "absl/status/statusor.h"
 #include "cli/backup/store_options.h"
 #include "cli/connection/cluster_connection.h"
-#include "control/bucket/bucket.h"
-#include "control/bucket/bucket_admin.h"
-#include "control/scheduler/job.h"
+#include "control/core/scheduler/job.h"
+#include "control/file_systems/bucket/bucket.h"
+#include "control/file_systems/bucket/bucket_admin.h"
 
 namespace openefs::cli {
 

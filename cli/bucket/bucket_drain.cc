@@ -14,10 +14,10 @@
 #include "common/assign_or_return.h"
 #include "common/byte_size.h"
 #include "common/return_if_error.h"
-#include "control/bucket/bucket_records.h"
-#include "control/bucket/object_comparison.h"
-#include "control/provisioning/transfer_room.h"
-#include "control/status/bucket_status.h"
+#include "control/file_systems/bucket/bucket_records.h"
+#include "control/file_systems/bucket/object_comparison.h"
+#include "control/file_systems/provisioning/transfer_room.h"
+#include "control/health/status/bucket_status.h"
 
 namespace openefs::cli {
 namespace {

@@ -13,8 +13,8 @@
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
-#include "control/backup_engine/stores.h"
-#include "control/bucket/bucket_admin.h"
+#include "control/backup/engine/stores.h"
+#include "control/file_systems/bucket/bucket_admin.h"
 #include "metadata/rules.h"
 
 namespace openefs::cli {

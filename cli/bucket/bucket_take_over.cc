@@ -8,7 +8,7 @@
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
-#include "control/bucket/sole_writer.h"
+#include "control/file_systems/bucket/sole_writer.h"
 
 namespace openefs::cli {
 namespace {

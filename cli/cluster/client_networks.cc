@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/input/network_option.h"
 #include "cli/output/notice.h"
-#include "control/resources/client_networks.h"
+#include "control/core/resources/client_networks.h"
 #include "metadata/client/client_networks.h"
 
 namespace openefs::cli {

@@ -7,7 +7,7 @@
 #include "cli/input/command.h"
 #include "cli/input/utf8_option.h"
 #include "cli/output/report.h"
-#include "control/groups/draining.h"
+#include "control/cluster/groups/draining.h"
 
 namespace openefs::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "cli/input/command.h"
 #include "cli/input/confirm.h"
 #include "cli/output/report.h"
-#include "control/repair/deletion_guard.h"
+#include "control/cluster/repair/deletion_guard.h"
 
 namespace openefs::cli {
 namespace {

@@ -22,8 +22,8 @@
 #include "common/crypto/passphrase.h"
 #include "common/files.h"
 #include "common/text_file.h"
-#include "control/keys/root_key_state.h"
-#include "control/records/system_client.h"
+#include "control/cluster/keys/root_key_state.h"
+#include "control/core/records/system_client.h"
 
 namespace openefs::cli {
 namespace {

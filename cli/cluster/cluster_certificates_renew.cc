@@ -13,7 +13,7 @@
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/calls/grpc_status.h"
-#include "control/enrolment/renewal.h"
+#include "control/cluster/enrolment/renewal.h"
 
 namespace openefs::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
-#include "control/membership/data_node_admin.h"
-#include "control/placement/fragment_places.h"
+#include "control/cluster/membership/data_node_admin.h"
+#include "control/cluster/placement/fragment_places.h"
 
 namespace openefs::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/config/role_config.h"
-#include "control/outside_kms/outside_kms.h"
-#include "control/provisioning/bootstrap.h"
+#include "control/file_systems/provisioning/bootstrap.h"
+#include "control/web/outside_kms/outside_kms.h"
 
 namespace openefs::cli {
 namespace {

@@ -44,14 +44,14 @@
 #include "common/random.h"
 #include "common/return_if_error.h"
 #include "common/text.h"
-#include "control/enrolment/join_tokens.h"
-#include "control/membership/metadata_places.h"
-#include "control/provisioning/bootstrap.h"
-#include "control/provisioning/first_file_system.h"
-#include "control/records/cluster_settings.h"
-#include "control/records/typed_records.h"
-#include "control/resources/client_networks.h"
-#include "control/resources/network.h"
+#include "control/cluster/enrolment/join_tokens.h"
+#include "control/cluster/membership/metadata_places.h"
+#include "control/core/records/cluster_settings.h"
+#include "control/core/records/typed_records.h"
+#include "control/core/resources/client_networks.h"
+#include "control/core/resources/network.h"
+#include "control/file_systems/provisioning/bootstrap.h"
+#include "control/file_systems/provisioning/first_file_system.h"
 
 namespace openefs::cli {
 namespace {

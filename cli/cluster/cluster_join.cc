@@ -47,10 +47,10 @@
 #include "common/return_if_error.h"
 #include "common/text.h"
 #include "common/tls/authority.h"
-#include "control/enrolment/enrol.h"
-#include "control/membership/metadata_places.h"
-#include "control/nodes/metadata_nodes.h"
-#include "control/resources/network.h"
+#include "control/cluster/enrolment/enrol.h"
+#include "control/cluster/membership/metadata_places.h"
+#include "control/cluster/nodes/metadata_nodes.h"
+#include "control/core/resources/network.h"
 
 namespace openefs::cli {
 namespace {

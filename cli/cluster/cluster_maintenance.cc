@@ -24,8 +24,8 @@
 #include "common/log.h"
 #include "common/return_if_error.h"
 #include "common/text.h"
-#include "control/maintenance/maintenance_admin.h"
-#include "control/status/phrases.h"
+#include "control/health/maintenance/maintenance_admin.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

@@ -11,7 +11,7 @@
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/shards.h"
-#include "control/groups/migration.h"
+#include "control/cluster/groups/migration.h"
 #include "metadata/client/legacy_paths.h"
 
 namespace openefs::cli {

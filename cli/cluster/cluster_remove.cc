@@ -8,8 +8,8 @@
 #include "cli/connection/remote_blobs.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
-#include "control/membership/data_node_admin.h"
-#include "control/repair/loss_scan.h"
+#include "control/cluster/membership/data_node_admin.h"
+#include "control/cluster/repair/loss_scan.h"
 
 namespace openefs::cli {
 namespace {

@@ -9,9 +9,9 @@
 #include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
-#include "control/groups/draining.h"
-#include "control/membership/metadata_places.h"
-#include "control/records/maintenance_record.h"
+#include "control/cluster/groups/draining.h"
+#include "control/cluster/membership/metadata_places.h"
+#include "control/core/records/maintenance_record.h"
 
 namespace openefs::cli {
 namespace {

@@ -14,12 +14,12 @@
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/return_if_error.h"
-#include "control/membership/data_node_admin.h"
-#include "control/nodes/readiness.h"
-#include "control/placement/fragment_places.h"
-#include "control/records/maintenance_record.h"
-#include "control/records/system_client.h"
-#include "control/repair/loss_scan.h"
+#include "control/cluster/membership/data_node_admin.h"
+#include "control/cluster/nodes/readiness.h"
+#include "control/cluster/placement/fragment_places.h"
+#include "control/cluster/repair/loss_scan.h"
+#include "control/core/records/maintenance_record.h"
+#include "control/core/records/system_client.h"
 
 namespace openefs::cli {
 namespace {

@@ -21,12 +21,12 @@
 #include "common/host_port.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
-#include "control/membership/data_node_admin.h"
-#include "control/membership/metadata_places.h"
-#include "control/membership/restart_halt.h"
-#include "control/nodes/port_probe.h"
-#include "control/placement/fragment_places.h"
-#include "control/repair/loss_scan.h"
+#include "control/cluster/membership/data_node_admin.h"
+#include "control/cluster/membership/metadata_places.h"
+#include "control/cluster/membership/restart_halt.h"
+#include "control/cluster/nodes/port_probe.h"
+#include "control/cluster/placement/fragment_places.h"
+#include "control/cluster/repair/loss_scan.h"
 
 namespace openefs::cli {
 namespace {

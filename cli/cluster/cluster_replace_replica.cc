@@ -9,7 +9,7 @@
 #include "cli/input/command.h"
 #include "cli/input/utf8_option.h"
 #include "cli/output/report.h"
-#include "control/membership/metadata_places.h"
+#include "control/cluster/membership/metadata_places.h"
 
 namespace openefs::cli {
 namespace {

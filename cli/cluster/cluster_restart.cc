@@ -22,11 +22,11 @@
 #include "cli/output/safe_printf.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
-#include "control/membership/cluster_lease.h"
-#include "control/membership/restart_halt.h"
-#include "control/nodes/readiness.h"
-#include "control/records/maintenance_record.h"
-#include "control/records/system_client.h"
+#include "control/cluster/membership/cluster_lease.h"
+#include "control/cluster/membership/restart_halt.h"
+#include "control/cluster/nodes/readiness.h"
+#include "control/core/records/maintenance_record.h"
+#include "control/core/records/system_client.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {

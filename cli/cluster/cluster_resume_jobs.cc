@@ -8,7 +8,7 @@
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/assign_or_return.h"
-#include "control/scheduler/stopped_jobs.h"
+#include "control/core/scheduler/stopped_jobs.h"
 
 namespace openefs::cli {
 namespace {

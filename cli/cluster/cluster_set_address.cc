@@ -32,9 +32,9 @@
 #include "common/host_port.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
-#include "control/nodes/metadata_nodes.h"
-#include "control/nodes/readiness.h"
-#include "control/records/maintenance_record.h"
+#include "control/cluster/nodes/metadata_nodes.h"
+#include "control/cluster/nodes/readiness.h"
+#include "control/core/records/maintenance_record.h"
 
 namespace openefs::cli {
 namespace {

@@ -1,5 +1,5 @@
 // `openefs cluster status`: the verdict on a cluster and the facts behind it, as text or JSON.
-#include "control/status/cluster_status.h"
+#include "control/health/status/cluster_status.h"
 
 #include <CLI/CLI.hpp>
 #include <boost/json/serialize.hpp>
@@ -17,7 +17,7 @@
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/text.h"
-#include "control/status/observer.h"
+#include "control/health/status/observer.h"
 
 namespace openefs::cli {
 namespace {

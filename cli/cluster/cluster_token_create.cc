@@ -12,7 +12,7 @@
 #include "cli/input/minutes.h"
 #include "cli/output/notice.h"
 #include "cli/output/report.h"
-#include "control/enrolment/join_tokens.h"
+#include "control/cluster/enrolment/join_tokens.h"
 
 namespace openefs::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/table.h"
-#include "control/enrolment/join_tokens.h"
+#include "control/cluster/enrolment/join_tokens.h"
 
 namespace openefs::cli {
 namespace {

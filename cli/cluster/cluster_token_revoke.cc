@@ -6,7 +6,7 @@
 #include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
-#include "control/enrolment/join_tokens.h"
+#include "control/cluster/enrolment/join_tokens.h"
 
 namespace openefs::cli {
 namespace {

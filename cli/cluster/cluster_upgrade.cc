@@ -6,7 +6,7 @@
 #include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
-#include "control/membership/upgrade.h"
+#include "control/cluster/membership/upgrade.h"
 
 namespace openefs::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
-#include "control/membership/data_node_admin.h"
+#include "control/cluster/membership/data_node_admin.h"
 
 namespace openefs::cli {
 namespace {

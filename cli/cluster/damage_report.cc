@@ -4,8 +4,8 @@
 
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
-#include "control/records/typed_records.h"
-#include "control/transfer/damaged_files.h"
+#include "control/core/records/typed_records.h"
+#include "control/file_systems/transfer/damaged_files.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {

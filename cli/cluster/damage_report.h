@@ -2,7 +2,7 @@
 #pragma once
 
 #include "absl/status/statusor.h"
-#include "control/repair/data_check.h"
+#include "control/cluster/repair/data_check.h"
 #include "metadata/client/metadata_client.h"
 
 namespace openefs::cli {

@@ -11,10 +11,10 @@
 #include "common/assign_or_return.h"
 #include "common/clock.h"
 #include "common/ip_range.h"
-#include "control/placement/growth.h"
-#include "control/placement/placement_view.h"
-#include "control/provisioning/first_file_system.h"
-#include "control/records/system_client.h"
+#include "control/cluster/placement/growth.h"
+#include "control/cluster/placement/placement_view.h"
+#include "control/core/records/system_client.h"
+#include "control/file_systems/provisioning/first_file_system.h"
 
 namespace openefs::cli {
 namespace {

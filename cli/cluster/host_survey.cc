@@ -7,9 +7,9 @@
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
-#include "control/enrolment/revocation.h"
-#include "control/membership/loss_check.h"
-#include "control/records/system_client.h"
+#include "control/cluster/enrolment/revocation.h"
+#include "control/cluster/membership/loss_check.h"
+#include "control/core/records/system_client.h"
 
 namespace openefs::cli {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/connection/cluster_connection.h"
-#include "control/membership/host_inventory.h"
+#include "control/cluster/membership/host_inventory.h"
 
 namespace openefs::cli {
 

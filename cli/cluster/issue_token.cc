@@ -14,7 +14,7 @@
 #include "common/calls/revocation_list.h"
 #include "common/config/role_config.h"
 #include "common/files.h"
-#include "control/enrolment/revocation.h"
+#include "control/cluster/enrolment/revocation.h"
 
 namespace openefs::cli {
 

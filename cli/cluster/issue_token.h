@@ -5,7 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/connection/cluster_connection.h"
-#include "control/enrolment/join_tokens.h"
+#include "control/cluster/enrolment/join_tokens.h"
 
 namespace openefs::cli {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "control/repair/loss_scan.h"
+#include "control/cluster/repair/loss_scan.h"
 
 namespace openefs::cli {
 

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
-#include "control/records/system_client.h"
-#include "control/repair/deletion_guard.h"
+#include "control/cluster/repair/deletion_guard.h"
+#include "control/core/records/system_client.h"
 
 namespace openefs::cli {
 namespace {

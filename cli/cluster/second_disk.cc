@@ -8,9 +8,9 @@
 #include "cli/connection/cluster_connection.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
-#include "control/membership/data_node_admin.h"
-#include "control/placement/fragment_places.h"
-#include "control/records/system_client.h"
+#include "control/cluster/membership/data_node_admin.h"
+#include "control/cluster/placement/fragment_places.h"
+#include "control/core/records/system_client.h"
 
 namespace openefs::cli {
 

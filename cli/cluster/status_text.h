@@ -1,7 +1,7 @@
 // What `openefs cluster status` prints for people: the verdict, then tables.
 #pragma once
 
-#include "control/status/observation.h"
+#include "control/health/status/observation.h"
 
 namespace openefs::cli {
 

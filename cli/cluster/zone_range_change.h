@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "control/resources/network.h"
+#include "control/core/resources/network.h"
 #include "metadata/client/metadata_client.h"
 
 namespace openefs::cli {

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/output/notice.h"
-#include "control/records/typed_records.h"
+#include "control/core/records/typed_records.h"
 #include "metadata/client/admission.h"
 
 namespace openefs::cli {

@@ -4,7 +4,7 @@
 
 #include "common/assign_or_return.h"
 #include "common/text.h"
-#include "control/bucket/bucket_blobs.h"
+#include "control/file_systems/bucket/bucket_blobs.h"
 #include "metadata/secrets/bucket_record.h"
 
 namespace openefs::cli {

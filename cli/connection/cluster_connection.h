@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "cli/connection/role_addresses.h"
 #include "common/calls/security.h"
-#include "control/nodes/replica_admin.h"
+#include "control/cluster/nodes/replica_admin.h"
 #include "metadata/client/metadata_client.h"
 
 namespace CLI {

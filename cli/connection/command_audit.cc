@@ -14,9 +14,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "common/random.h"
-#include "control/audit/audit_log.h"
-#include "control/enrolment/join_token.h"
-#include "control/http/request_id.h"
+#include "control/cluster/enrolment/join_token.h"
+#include "control/file_systems/audit/audit_log.h"
+#include "control/web/http/request_id.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "common/calls/security.h"
-#include "control/audit/audit_record.h"
+#include "control/file_systems/audit/audit_record.h"
 #include "metadata/client/metadata_client.h"
 
 namespace CLI {

@@ -3,8 +3,8 @@
 #include "absl/strings/str_cat.h"
 #include "cli/output/notice.h"
 #include "common/byte_size.h"
-#include "control/records/meters.h"
-#include "control/records/system_client.h"
+#include "control/core/records/meters.h"
+#include "control/core/records/system_client.h"
 
 namespace openefs::cli {
 

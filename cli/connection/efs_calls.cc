@@ -19,10 +19,10 @@
 #include "control/api/audit_fields.h"
 #include "control/api/auth/permission.h"
 #include "control/api/backup/actions.h"
-#include "control/audit/audit_log.h"
-#include "control/records/typed_records.h"
-#include "control/resources/network.h"
-#include "control/resources/security_groups.h"
+#include "control/core/records/typed_records.h"
+#include "control/core/resources/network.h"
+#include "control/core/resources/security_groups.h"
+#include "control/file_systems/audit/audit_log.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {

@@ -12,14 +12,14 @@
 #include "absl/status/statusor.h"
 #include "cli/connection/cluster_connection.h"
 #include "common/crypto/root_key.h"
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {
 
 // A file system is there in a second; a mount target once its front-end has looked, and its address
-// has rested (control/provisioning/release_addresses.cc).
+// has rested (control/file_systems/provisioning/release_addresses.cc).
 inline constexpr int64_t kAvailableTimeoutMs = 90'000;
 inline constexpr int64_t kAnnounceWaitMs = 2'000;
 

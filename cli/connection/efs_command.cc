@@ -5,7 +5,7 @@
 
 #include "cli/output/report.h"
 #include "common/text.h"
-#include "control/replication/peer_client.h"
+#include "control/file_systems/replication/peer_client.h"
 
 namespace openefs::cli {
 

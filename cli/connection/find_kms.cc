@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/config/role_config.h"
-#include "control/outside_kms/outside_kms.h"
+#include "control/web/outside_kms/outside_kms.h"
 
 namespace openefs::cli {
 

@@ -11,7 +11,7 @@
 #include "common/calls/security.h"
 #include "common/config/role_config.h"
 #include "common/ids.h"
-#include "control/nodes/metadata_nodes.h"
+#include "control/cluster/nodes/metadata_nodes.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/secrets/vault.h"
 

@@ -1,6 +1,6 @@
 #include "cli/connection/remote_blobs.h"
 
-#include "control/nodes/data_nodes.h"
+#include "control/cluster/nodes/data_nodes.h"
 
 #include "common/calls/channel.h"
 #include "common/clock.h"

@@ -7,7 +7,7 @@
 #include "common/crypto/root_key.h"
 #include "common/files.h"
 #include "common/tls/authority.h"
-#include "control/enrolment/certificate_file.h"
+#include "control/cluster/enrolment/certificate_file.h"
 
 namespace openefs::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/tls/trust.h"
-#include "control/enrolment/revocation.h"
+#include "control/cluster/enrolment/revocation.h"
 
 namespace openefs::cli {
 namespace {

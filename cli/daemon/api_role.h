@@ -16,7 +16,7 @@
 #include "common/periodic_worker.h"
 #include "common/stop_signal.h"
 #include "control/api/api_server.h"
-#include "control/status/cluster_monitor.h"
+#include "control/health/status/cluster_monitor.h"
 #include "metadata/client/record_watcher.h"
 #include "metadata/secrets/server_certificate.h"
 #include "proto/efs.pb.h"

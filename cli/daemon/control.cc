@@ -21,14 +21,14 @@
 #include "common/host_port.h"
 #include "common/random.h"
 #include "common/text.h"
-#include "control/backup/store_prober.h"
-#include "control/groups/jobs.h"
-#include "control/nodes/replica_admin.h"
-#include "control/notices/notifier.h"
-#include "control/outside_kms/outside_kms.h"
-#include "control/resources/network.h"
+#include "control/backup/service/store_prober.h"
+#include "control/cluster/groups/jobs.h"
+#include "control/cluster/nodes/replica_admin.h"
+#include "control/core/resources/network.h"
+#include "control/health/notices/notifier.h"
+#include "control/health/status/health_metrics.h"
 #include "control/role/control_role.h"
-#include "control/status/health_metrics.h"
+#include "control/web/outside_kms/outside_kms.h"
 
 namespace openefs::cli {
 namespace {

@@ -15,7 +15,7 @@
 #include "common/log.h"
 #include "common/return_if_error.h"
 #include "common/text_file.h"
-#include "control/replication/credential_variables.h"
+#include "control/file_systems/replication/credential_variables.h"
 #include "csi/controller/controller.h"
 #include "csi/node/node.h"
 

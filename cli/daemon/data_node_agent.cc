@@ -5,7 +5,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
-#include "control/records/system_client.h"
+#include "control/core/records/system_client.h"
 #include "metadata/contract/usable_space.h"
 
 namespace openefs::cli {

@@ -5,9 +5,9 @@
 #include "absl/strings/escaping.h"
 #include "cli/connection/own_root_key.h"
 #include "common/return_if_error.h"
-#include "control/backup/default_backups.h"
-#include "control/backup_engine/store_admin.h"
-#include "control/object_store/descriptor.h"
+#include "control/backup/engine/store_admin.h"
+#include "control/backup/service/default_backups.h"
+#include "control/web/object_store/descriptor.h"
 #include "metadata/secrets/root_key_claim.h"
 
 namespace openefs::cli {

@@ -18,7 +18,7 @@
 #include "common/ip_range.h"
 #include "common/log.h"
 #include "common/resource_limits.h"
-#include "control/outside_kms/outside_kms.h"
+#include "control/web/outside_kms/outside_kms.h"
 #include "datastore/client/blob_cache.h"
 #include "server/front_end.h"
 

@@ -8,7 +8,7 @@
 #include "common/clock.h"
 #include "common/crypto/root_key_proof.h"
 #include "common/log.h"
-#include "control/nodes/metadata_nodes.h"
+#include "control/cluster/nodes/metadata_nodes.h"
 
 namespace openefs::cli::legacy {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/return_if_error.h"
-#include "control/records/system_client.h"
+#include "control/core/records/system_client.h"
 #include "metadata/service/metadata_service.h"
 
 namespace openefs::cli {

@@ -15,8 +15,8 @@
 #include "common/metrics/metrics_server.h"
 #include "common/metrics/readiness.h"
 #include "common/upgrade_hold.h"
-#include "control/enrolment/renewal.h"
-#include "control/enrolment/revocation.h"
+#include "control/cluster/enrolment/renewal.h"
+#include "control/cluster/enrolment/revocation.h"
 
 namespace openefs::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "cli/connection/efs_calls.h"
-#include "control/resources/restrictions.h"
+#include "control/core/resources/restrictions.h"
 
 namespace openefs::cli {
 

@@ -4,7 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "cli/connection/efs_command.h"
-#include "control/resources/network.h"
+#include "control/core/resources/network.h"
 
 namespace openefs::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 
 namespace openefs::cli {
 

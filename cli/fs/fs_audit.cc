@@ -15,7 +15,7 @@
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
 #include "common/assign_or_return.h"
-#include "control/records/typed_records.h"
+#include "control/core/records/typed_records.h"
 
 namespace openefs::cli {
 namespace {

@@ -23,9 +23,9 @@
 #include "common/assign_or_return.h"
 #include "common/random.h"
 #include "common/text.h"
-#include "control/groups/group_choice.h"
-#include "control/provisioning/root_mode.h"
-#include "control/records/typed_records.h"
+#include "control/cluster/groups/group_choice.h"
+#include "control/core/records/typed_records.h"
+#include "control/file_systems/provisioning/root_mode.h"
 #include "metadata/client/source_ports.h"
 #include "proto/efs_keys.h"
 

@@ -12,7 +12,7 @@
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
-#include "control/transfer/copy.h"
+#include "control/file_systems/transfer/copy.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {

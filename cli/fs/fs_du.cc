@@ -13,7 +13,7 @@
 #include "common/metering/storage.h"
 #include "common/text.h"
 #include "control/api/openefs/storage_classes.h"
-#include "control/metering/tree_usage.h"
+#include "control/file_systems/metering/tree_usage.h"
 
 namespace openefs::cli {
 namespace {

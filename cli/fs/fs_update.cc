@@ -17,7 +17,7 @@
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "common/volume_tags.h"
-#include "control/keys/change_data_key.h"
+#include "control/cluster/keys/change_data_key.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {

@@ -12,7 +12,7 @@
 #include "cli/fs/meter_text.h"
 #include "cli/input/command.h"
 #include "cli/output/table.h"
-#include "control/metering/usage_report.h"
+#include "control/file_systems/metering/usage_report.h"
 
 namespace openefs::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "cli/connection/efs_command.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
-#include "control/status/phrases.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

@@ -15,7 +15,7 @@
 #include "cli/output/notice.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
-#include "control/resources/network.h"
+#include "control/core/resources/network.h"
 
 namespace openefs::cli {
 namespace {

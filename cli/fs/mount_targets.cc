@@ -20,8 +20,8 @@
 #include "common/assign_or_return.h"
 #include "common/clock.h"
 #include "common/return_if_error.h"
-#include "control/resources/mount_target_moves.h"
-#include "control/status/front_end_list.h"
+#include "control/core/resources/mount_target_moves.h"
+#include "control/health/status/front_end_list.h"
 
 namespace openefs::cli {
 

@@ -14,7 +14,7 @@
 #include "cli/fs/meter_text.h"
 #include "cli/input/command.h"
 #include "cli/output/table.h"
-#include "control/metering/top_activity.h"
+#include "control/file_systems/metering/top_activity.h"
 
 namespace openefs::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/output/notice.h"
 #include "common/assign_or_return.h"
-#include "control/status/phrases.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 

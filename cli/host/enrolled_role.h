@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "common/config/role_config.h"
-#include "control/enrolment/enrol.h"
+#include "control/cluster/enrolment/enrol.h"
 
 namespace openefs::cli {
 

@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "cli/host/host_options.h"
 #include "common/config/role_config.h"
-#include "control/resources/network.h"
+#include "control/core/resources/network.h"
 
 namespace openefs::cli {
 

@@ -6,7 +6,7 @@
 #include "cli/host/addresses.h"
 #include "common/host_port.h"
 #include "common/text.h"
-#include "control/membership/host_inventory.h"
+#include "control/cluster/membership/host_inventory.h"
 
 namespace openefs::cli {
 namespace {

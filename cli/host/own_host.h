@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "control/status/observation.h"
+#include "control/health/status/observation.h"
 
 namespace openefs::cli {
 

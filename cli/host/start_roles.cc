@@ -16,9 +16,9 @@
 #include "common/clock.h"
 #include "common/return_if_error.h"
 #include "common/text.h"
-#include "control/nodes/port_probe.h"
-#include "control/placement/fragment_places.h"
-#include "control/records/system_client.h"
+#include "control/cluster/nodes/port_probe.h"
+#include "control/cluster/placement/fragment_places.h"
+#include "control/core/records/system_client.h"
 
 namespace openefs::cli {
 namespace {

@@ -19,8 +19,8 @@
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
-#include "control/object_store/descriptor.h"
-#include "control/status/phrases.h"
+#include "control/health/status/phrases.h"
+#include "control/web/object_store/descriptor.h"
 
 namespace openefs::cli {
 namespace {

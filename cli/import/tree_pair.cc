@@ -13,7 +13,7 @@
 #include "common/return_if_error.h"
 #include "common/snapshots.h"
 #include "common/worker_pool.h"
-#include "control/object_store/descriptor.h"
+#include "control/web/object_store/descriptor.h"
 
 namespace openefs::cli {
 namespace {

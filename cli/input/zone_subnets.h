@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/resources/network.h"
+#include "control/core/resources/network.h"
 
 namespace openefs::cli {
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "control/http/http_client.h"
+#include "control/web/http/http_client.h"
 
 namespace openefs::cli {
 

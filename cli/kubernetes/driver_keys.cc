@@ -8,9 +8,9 @@
 #include "common/random.h"
 #include "common/return_if_error.h"
 #include "common/text_file.h"
-#include "control/http/credentials.h"
-#include "control/keys/access_key_admin.h"
-#include "control/records/test_scale.h"
+#include "control/cluster/keys/access_key_admin.h"
+#include "control/core/records/test_scale.h"
+#include "control/web/http/credentials.h"
 #include "metadata/client/each_record.h"
 #include "metadata/secrets/root_key_claim.h"
 

@@ -37,12 +37,12 @@
 #include "common/mutex.h"
 #include "common/periodic_worker.h"
 #include "common/return_if_error.h"
-#include "control/provisioning/bootstrap.h"
-#include "control/provisioning/first_file_system.h"
-#include "control/provisioning/host_access.h"
-#include "control/records/cluster_settings.h"
-#include "control/records/system_client.h"
-#include "control/status/observer.h"
+#include "control/core/records/cluster_settings.h"
+#include "control/core/records/system_client.h"
+#include "control/file_systems/provisioning/bootstrap.h"
+#include "control/file_systems/provisioning/first_file_system.h"
+#include "control/file_systems/provisioning/host_access.h"
+#include "control/health/status/observer.h"
 
 namespace openefs::cli {
 namespace {

@@ -13,10 +13,10 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
-#include "control/enrolment/enrol_by_root_key.h"
-#include "control/enrolment/revocation.h"
-#include "control/placement/fragment_places.h"
-#include "control/records/system_client.h"
+#include "control/cluster/enrolment/enrol_by_root_key.h"
+#include "control/cluster/enrolment/revocation.h"
+#include "control/cluster/placement/fragment_places.h"
+#include "control/core/records/system_client.h"
 #include "metadata/secrets/cluster_authority.h"
 
 namespace openefs::cli {

@@ -16,9 +16,9 @@
 #include "common/random.h"
 #include "common/return_if_error.h"
 #include "common/tls/authority.h"
-#include "control/enrolment/certificate_file.h"
-#include "control/enrolment/enrol_by_root_key.h"
-#include "control/nodes/metadata_nodes.h"
+#include "control/cluster/enrolment/certificate_file.h"
+#include "control/cluster/enrolment/enrol_by_root_key.h"
+#include "control/cluster/nodes/metadata_nodes.h"
 
 namespace openefs::cli {
 namespace {

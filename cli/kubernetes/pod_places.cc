@@ -9,7 +9,7 @@
 #include "common/assign_or_return.h"
 #include "common/helm_release.h"
 #include "common/return_if_error.h"
-#include "control/provisioning/first_file_system.h"
+#include "control/file_systems/provisioning/first_file_system.h"
 
 namespace openefs::cli {
 namespace {

@@ -8,9 +8,9 @@
 #include "common/assign_or_return.h"
 #include "common/host_port.h"
 #include "common/return_if_error.h"
-#include "control/maintenance/assessment.h"
-#include "control/maintenance/host_window.h"
-#include "control/placement/fragment_places.h"
+#include "control/cluster/placement/fragment_places.h"
+#include "control/health/maintenance/assessment.h"
+#include "control/health/maintenance/host_window.h"
 
 namespace openefs::cli {
 namespace {

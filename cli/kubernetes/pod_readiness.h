@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "control/status/observation.h"
+#include "control/health/status/observation.h"
 #include "metadata/client/metadata_client.h"
 
 namespace openefs::cli {

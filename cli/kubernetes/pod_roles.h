@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/host/host_roles.h"
-#include "control/enrolment/enrol.h"
+#include "control/cluster/enrolment/enrol.h"
 
 namespace CLI {
 class App;

@@ -8,7 +8,7 @@
 #include "common/crypto/root_key.h"
 #include "common/random.h"
 #include "common/return_if_error.h"
-#include "control/keys/access_key_admin.h"
+#include "control/cluster/keys/access_key_admin.h"
 
 namespace openefs::cli {
 namespace {

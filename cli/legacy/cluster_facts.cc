@@ -9,9 +9,9 @@
 #include "absl/strings/str_join.h"
 #include "cli/connection/metadata_members.h"
 #include "common/calls/channel.h"
-#include "control/nodes/metadata_nodes.h"
-#include "control/provisioning/bootstrap.h"
-#include "control/records/system_client.h"
+#include "control/cluster/nodes/metadata_nodes.h"
+#include "control/core/records/system_client.h"
+#include "control/file_systems/provisioning/bootstrap.h"
 
 namespace openefs::cli::legacy {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "cli/connection/find_root_key.h"
 #include "cli/output/report.h"
-#include "control/provisioning/adopt_file_systems.h"
-#include "control/records/system_client.h"
+#include "control/core/records/system_client.h"
+#include "control/file_systems/provisioning/adopt_file_systems.h"
 #include "metadata/client/legacy_paths.h"
 #include "metadata/secrets/root_key_claim.h"
 

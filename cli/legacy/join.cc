@@ -16,7 +16,7 @@
 #include "common/hex.h"
 #include "common/host_port.h"
 #include "common/log.h"
-#include "control/enrolment/join_token.h"
+#include "control/cluster/enrolment/join_token.h"
 
 namespace openefs::cli::legacy {
 namespace {

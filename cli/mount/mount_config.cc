@@ -11,7 +11,7 @@
 #include "common/return_if_error.h"
 #include "common/sigv4.h"
 #include "common/text_file.h"
-#include "control/replication/credential_variables.h"
+#include "control/file_systems/replication/credential_variables.h"
 
 namespace openefs::cli {
 namespace {

@@ -20,9 +20,9 @@
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "common/text_file.h"
-#include "control/notices/channels.h"
-#include "control/notices/settings.h"
-#include "control/records/system_client.h"
+#include "control/core/records/system_client.h"
+#include "control/health/notices/channels.h"
+#include "control/health/notices/settings.h"
 #include "metadata/rules.h"
 
 namespace openefs::cli {

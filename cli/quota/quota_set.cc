@@ -4,7 +4,7 @@
 
 #include "cli/input/command.h"
 #include "cli/quota/quota_command.h"
-#include "control/quotas/quota_text.h"
+#include "control/file_systems/quotas/quota_text.h"
 
 namespace openefs::cli {
 namespace {

@@ -9,9 +9,9 @@
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
 #include "common/text_file.h"
-#include "control/records/typed_records.h"
-#include "control/replication/credential_variables.h"
-#include "control/replication/peers.h"
+#include "control/core/records/typed_records.h"
+#include "control/file_systems/replication/credential_variables.h"
+#include "control/file_systems/replication/peers.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {

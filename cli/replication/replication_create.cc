@@ -12,7 +12,7 @@
 #include "cli/replication/sync_progress.h"
 #include "common/policy/arn.h"
 #include "common/return_if_error.h"
-#include "control/replication/configuration.h"
+#include "control/file_systems/replication/configuration.h"
 #include "metadata/client/source_ports.h"
 
 namespace openefs::cli {

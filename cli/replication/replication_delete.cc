@@ -11,7 +11,7 @@
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "common/return_if_error.h"
-#include "control/replication/configuration.h"
+#include "control/file_systems/replication/configuration.h"
 
 namespace openefs::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "cli/connection/efs_command.h"
 #include "cli/fs/meter_text.h"
 #include "common/text.h"
-#include "control/status/phrases.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

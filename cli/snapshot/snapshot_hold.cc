@@ -7,7 +7,7 @@
 #include "cli/input/command.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
-#include "control/snapshots/catalog.h"
+#include "control/file_systems/snapshots/catalog.h"
 
 namespace openefs::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "common/clock.h"
-#include "control/status/phrases.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

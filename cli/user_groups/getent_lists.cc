@@ -16,7 +16,7 @@
 #include "common/assign_or_return.h"
 #include "common/limits.h"
 #include "common/return_if_error.h"
-#include "control/status/phrases.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/text.h"
 #include "common/user_groups.h"
-#include "control/status/phrases.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 

@@ -21,7 +21,7 @@
 #include "common/return_if_error.h"
 #include "common/text_file.h"
 #include "common/user_groups.h"
-#include "control/status/phrases.h"
+#include "control/health/status/phrases.h"
 
 namespace openefs::cli {
 namespace {

@@ -67,7 +67,7 @@ struct KeyRequest {
 absl::StatusOr<KeyRequest> MakeKeyRequest();
 
 // How long certificates of roles last. Their processes renew them eleven months earlier
-// (control/enrolment/renewal.h), so a cluster may be switched off for as long.
+// (control/cluster/enrolment/renewal.h), so a cluster may be switched off for as long.
 inline constexpr int64_t kRoleCertificateSeconds = int64_t{366} * 24 * 3600;
 
 // The certificate of a role for the key that made `request`, valid until `end_s` (Unix time), and

@@ -11,8 +11,8 @@
 
 #include "absl/status/status.h"
 #include "control/api/dispatcher.h"
-#include "control/http/http_server.h"
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
+#include "control/web/http/http_server.h"
 
 namespace openefs::control {
 

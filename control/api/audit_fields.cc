@@ -11,9 +11,9 @@
 #include "control/api/backup/model.h"
 #include "control/api/efs/access_checks.h"
 #include "control/api/efs/model.h"
-#include "control/http/json_text.h"
-#include "control/http/uri.h"
-#include "control/http/xml_fields.h"
+#include "control/web/http/json_text.h"
+#include "control/web/http/uri.h"
+#include "control/web/http/xml_fields.h"
 #include "proto/replication.pb.h"
 
 namespace openefs::control {

@@ -7,8 +7,8 @@
 #include "absl/status/statusor.h"
 #include "control/api/auth/permission.h"
 #include "control/api/protocol/router.h"
-#include "control/audit/audit_record.h"
-#include "control/http/http.h"
+#include "control/file_systems/audit/audit_record.h"
+#include "control/web/http/http.h"
 
 namespace openefs::control {
 

@@ -9,7 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/sigv4.h"
-#include "control/http/uri.h"
+#include "control/web/http/uri.h"
 
 namespace openefs::control {
 namespace {

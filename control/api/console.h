@@ -1,4 +1,4 @@
-// The files of the console (control/console), which are part of the program. They are for
+// The files of the console (control/api/console), which are part of the program. They are for
 // everybody: whoever opens them has proved nothing, and the page signs its requests like any other
 // client.
 #pragma once
@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "control/http/http.h"
+#include "control/web/http/http.h"
 
 namespace openefs::control {
 

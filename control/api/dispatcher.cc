@@ -19,10 +19,10 @@
 #include "control/api/ec2/access_checks.h"
 #include "control/api/kms/kms.h"
 #include "control/api/protocol/protocol.h"
-#include "control/http/request_id.h"
-#include "control/http/signature.h"
-#include "control/http/uri.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/web/http/request_id.h"
+#include "control/web/http/signature.h"
+#include "control/web/http/uri.h"
 
 namespace openefs::control {
 namespace {

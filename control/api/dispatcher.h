@@ -12,9 +12,9 @@
 #include "control/api/auth/permission.h"
 #include "control/api/auth/plain_requests.h"
 #include "control/api/protocol/router.h"
-#include "control/audit/api_auditor.h"
-#include "control/http/http.h"
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
+#include "control/file_systems/audit/api_auditor.h"
+#include "control/web/http/http.h"
 
 namespace openefs::control {
 

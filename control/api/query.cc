@@ -9,9 +9,9 @@
 #include "control/api/protocol/fresh_id.h"
 #include "control/api/protocol/protocol.h"
 #include "control/api/sts/actions.h"
-#include "control/http/request_id.h"
-#include "control/http/text.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/web/http/request_id.h"
+#include "control/web/http/text.h"
 
 namespace openefs::control {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "control/api/protocol/query_call.h"
-#include "control/http/http.h"
+#include "control/web/http/http.h"
 
 namespace openefs::control {
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
 #include "common/clock.h"
-#include "control/http/json_text.h"
+#include "control/web/http/json_text.h"
 
 namespace openefs::csi {
 namespace {

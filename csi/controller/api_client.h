@@ -11,8 +11,8 @@
 
 #include "absl/status/statusor.h"
 #include "common/mutex.h"
-#include "control/http/http_client.h"
-#include "control/http/signature.h"
+#include "control/web/http/http_client.h"
+#include "control/web/http/signature.h"
 
 namespace openefs::csi {
 

@@ -11,8 +11,8 @@
 #include "absl/strings/str_split.h"
 #include "common/return_if_error.h"
 #include "common/sigv4.h"
-#include "control/http/json_text.h"
-#include "control/quotas/quota_text.h"
+#include "control/file_systems/quotas/quota_text.h"
+#include "control/web/http/json_text.h"
 #include "csi/controller/ownership.h"
 
 namespace openefs::csi {

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
-#include "control/http/json_text.h"
-#include "control/http/uri.h"
+#include "control/web/http/json_text.h"
+#include "control/web/http/uri.h"
 
 namespace openefs::csi {
 namespace {

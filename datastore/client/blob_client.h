@@ -45,7 +45,8 @@ struct BlobTarget {
   DataKey key = nullptr;
   Pool pool = {};
   Requester requester = {};
-  bool in_bucket = false;  // of the pool only the class counts: control/bucket/bucket_blobs.h
+  bool in_bucket =
+      false;  // of the pool only the class counts: control/file_systems/bucket/bucket_blobs.h
 };
 
 class BlobClient {

@@ -1,5 +1,5 @@
 // Files that were written in small pieces: which they are, and which runs of their extents are
-// worth being written anew as one blob. control/lifecycle/merge_extents.cc does that.
+// worth being written anew as one blob. control/file_systems/lifecycle/merge_extents.cc does that.
 //
 // A write costs nothing but one small write in kSmallWritesPerLook: then the file goes to the merge
 // queue, if it is not there. So does a file that has lost a part of a blob. Its pieces are merged

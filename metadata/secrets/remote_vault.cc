@@ -1,5 +1,5 @@
-// The vault of a metadata node, from another process. control/keys/vault_service.cc is the other
-// side.
+// The vault of a metadata node, from another process. control/cluster/keys/vault_service.cc is the
+// other side.
 #include <atomic>
 #include <utility>
 

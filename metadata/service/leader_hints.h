@@ -1,6 +1,6 @@
-// What a node reports to the planners (control/groups/leader_affinity.h, file_system_affinity.h):
-// where the clients of its groups and file systems are, and which leaders an operator chose. It is
-// kept in memory only.
+// What a node reports to the planners (control/cluster/groups/leader_affinity.h,
+// file_system_affinity.h): where the clients of its groups and file systems are, and which leaders
+// an operator chose. It is kept in memory only.
 #pragma once
 
 #include <cstdint>

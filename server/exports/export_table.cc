@@ -284,9 +284,9 @@ bool ExportTable::IsInTouch() const {
 }
 
 // A front-end that is cut off from the system group may still reach files. An address rests for
-// longer before it is given to another mount target (control/provisioning/release_addresses.cc).
-// Those that the front-end is configured with are nobody else's, but their keys may have been
-// disabled or changed.
+// longer before it is given to another mount target
+// (control/file_systems/provisioning/release_addresses.cc). Those that the front-end is configured
+// with are nobody else's, but their keys may have been disabled or changed.
 bool ExportTable::MayBeOutdated(const std::string& address) const {
   if (IsReady()) return false;
   if (IsTunnel(address)) return true;  // its key may have been revoked

@@ -7,19 +7,19 @@
 #include <vector>
 
 #include "common/limits.h"
-#include "control/audit/pending_events.h"
-#include "control/membership/cluster_lease.h"
-#include "control/membership/data_node_admin.h"
-#include "control/provisioning/jobs.h"
-#include "control/quotas/quota_paths.h"
-#include "control/records/system_client.h"
-#include "control/repair/loss_scan.h"
-#include "control/repair/repair_backlog.h"
-#include "control/scheduler/queued_job.h"
+#include "control/cluster/membership/cluster_lease.h"
+#include "control/cluster/membership/data_node_admin.h"
+#include "control/cluster/repair/loss_scan.h"
+#include "control/cluster/repair/repair_backlog.h"
+#include "control/core/records/system_client.h"
+#include "control/core/scheduler/queued_job.h"
+#include "control/file_systems/audit/pending_events.h"
+#include "control/file_systems/provisioning/jobs.h"
+#include "control/file_systems/quotas/quota_paths.h"
 #include "tests/common/temp_dir.h"
 #include "tests/common/wait.h"
-#include "tests/control/fakes.h"
-#include "tests/control/jobs/job_on_groups.h"
+#include "tests/control/support/fakes.h"
+#include "tests/control/support/job_on_groups.h"
 
 namespace openefs::control {
 namespace {

@@ -71,7 +71,7 @@ def strings_of(source):
 
 class Sentences(unittest.TestCase):
     def setUp(self):
-        sources = [*ROOT.glob("control/status/*"), *ROOT.glob("cli/cluster/*status*")]
+        sources = [*ROOT.glob("control/health/status/*"), *ROOT.glob("cli/cluster/*status*")]
         self.promises = [text for source in sources for text in strings_of(source.read_text()) if PROMISING.search(text)]
         self.known = [*TRIALS, *WARNINGS, *ELSEWHERE]
 

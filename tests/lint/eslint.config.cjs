@@ -2,7 +2,7 @@
 const js = require('@eslint/js');
 const globals = require('globals');
 
-const browserFiles = ['control/console/**/*.{js,mjs}'];
+const browserFiles = ['control/api/console/**/*.{js,mjs}'];
 
 module.exports = [
   js.configs.recommended,

@@ -48,7 +48,7 @@ class LintTest(unittest.TestCase):
             ("tests/sourced.sh", "cd a", "cd a || exit", "SC2164"),
             ("tests/a_test.py", "import os", "def untyped(x): pass", "imported but unused"),
             ("bench/report", python + "def f(x): pass", python + "def f(x: int) -> None: pass", "no-untyped-def"),
-            ("control/console/page.js", "process.exit();", "document.body?.remove();", "no-undef"),
+            ("control/api/console/page.js", "process.exit();", "document.body?.remove();", "no-undef"),
             ("tests/client", node + "document.close();", node + "process.exit();", "no-undef"),
         ]
         for name, bad, _, _ in cases:

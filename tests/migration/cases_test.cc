@@ -4,8 +4,8 @@
 
 #include "common/blob_ids.h"
 #include "common/log.h"
-#include "control/groups/migration.h"
-#include "control/metering/usage_report.h"
+#include "control/cluster/groups/migration.h"
+#include "control/file_systems/metering/usage_report.h"
 #include "metadata/migration/row_walk.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/groups/migration.h"
-#include "control/repair/check_blobs.h"
-#include "control/repair/comparison.h"
+#include "control/cluster/groups/migration.h"
+#include "control/cluster/repair/check_blobs.h"
+#include "control/cluster/repair/comparison.h"
 #include "metadata/schema/keys.h"
-#include "tests/control/fakes.h"
+#include "tests/control/support/fakes.h"
 #include "tests/migration/workload.h"
 
 namespace openefs::migration {

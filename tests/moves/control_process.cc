@@ -3,7 +3,7 @@
 #include <bit>
 #include <utility>
 
-#include "control/repair/jobs.h"
+#include "control/cluster/repair/jobs.h"
 #include "datastore/codes/code_table.h"
 #include "metadata/contract/mutations.h"
 

@@ -5,8 +5,8 @@
 #include <memory>
 #include <vector>
 
-#include "control/placement/pool_growth.h"
-#include "control/scheduler/job.h"
+#include "control/cluster/placement/pool_growth.h"
+#include "control/core/scheduler/job.h"
 #include "tests/moves/world.h"
 
 namespace openefs::moves {

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "control/membership/data_node_admin.h"
-#include "control/placement/fragment_places.h"
-#include "control/repair/deletion_guard.h"
-#include "control/repair/loss_scan.h"
+#include "control/cluster/membership/data_node_admin.h"
+#include "control/cluster/placement/fragment_places.h"
+#include "control/cluster/repair/deletion_guard.h"
+#include "control/cluster/repair/loss_scan.h"
 #include "tests/moves/control_process.h"
 #include "tests/moves/world.h"
 

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "control/placement/fragment_places.h"
-#include "control/placement/placement_plan.h"
-#include "control/repair/define_groups.h"
+#include "control/cluster/placement/fragment_places.h"
+#include "control/cluster/placement/placement_plan.h"
+#include "control/cluster/repair/define_groups.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/id_gap.h"
 #include "tests/moves/control_process.h"

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/placement/growth.h"
-#include "control/placement/placement_plan.h"
+#include "control/cluster/placement/growth.h"
+#include "control/cluster/placement/placement_plan.h"
 #include "datastore/codes/code_table.h"
 #include "datastore/codes/stripe.h"
 #include "metadata/fsck/check.h"

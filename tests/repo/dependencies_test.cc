@@ -25,7 +25,9 @@ const std::map<std::string, std::vector<std::string>> kMayInclude = {
     {"control",
      {"metadata/client/", "metadata/contract/", "metadata/secrets/", "datastore/client/",
       "datastore/codes/code_table.h", "common/", "proto/"}},
-    {"csi", {"server/relay/", "control/http/", "control/quotas/quota_text.h", "common/", "proto/"}},
+    {"csi",
+     {"server/relay/", "control/web/http/", "control/file_systems/quotas/quota_text.h", "common/",
+      "proto/"}},
 };
 
 // All of metadata/ that other roles may depend on.
@@ -228,7 +230,7 @@ TEST_CASE("the table of dependencies tells right from wrong") {
   CHECK(MayInclude(server, "absl/status/status.h"));
   CHECK_FALSE(MayInclude(server, "metadata/kv/kv.h"));
   CHECK_FALSE(MayInclude(server, "replication/node/interface/replica_node.h"));
-  CHECK_FALSE(MayInclude(server, "control/provisioning/bootstrap.h"));
+  CHECK_FALSE(MayInclude(server, "control/file_systems/provisioning/bootstrap.h"));
   CHECK_FALSE(MayInclude(server, "tests/common/temp_dir.h"));
   CHECK_FALSE(MayInclude(server, "bench/generator/runner.h"));
   const SourceFile command{.path = "cli/a.cc", .folder = "cli", .text = "", .code = ""};

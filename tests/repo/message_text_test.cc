@@ -21,9 +21,9 @@ std::map<std::string, int> AllowedTextMatches() {
   return {
       // Fallbacks for peers of release 7d5d84a7.
       {"common/calls/grpc_status.cc", 1},
-      {"control/replication/lineage.cc", 1},
+      {"control/file_systems/replication/lineage.cc", 1},
       // The message of "not the leader" is a node id and no text.
-      {"control/nodes/replica_admin.cc", 1},
+      {"control/cluster/nodes/replica_admin.cc", 1},
       {"metadata/client/metadata_client.cc", 1},
       // The messages are those of gRPC and RocksDB.
       {"common/calls/grpc_options.cc", 1},
@@ -65,7 +65,7 @@ TEST_CASE("no decision is made on the text of a message") {
     if (file.folder != "tests") found[file.path] = CountTextMatches(file.code);
   }
   for (const auto& entry :
-       std::filesystem::directory_iterator(OPENEFS_SOURCE_DIR "/control/console")) {
+       std::filesystem::directory_iterator(OPENEFS_SOURCE_DIR "/control/api/console")) {
     if (entry.path().extension() != ".js") continue;
     std::ifstream in(entry.path());
     found[entry.path().string()] = CountTextMatches({std::istreambuf_iterator<char>(in), {}});

@@ -34,7 +34,8 @@ const std::vector<Ban>& Bans() {
       // Set-up on the way to serving may sleep: it is bounded, and there is nothing to stop yet.
       {R"(\bstd::this_thread::sleep_)",
        "wait on something that Stop can wake",
-       {"tests/", "bench/", "cli/", "control/provisioning/bootstrap.cc", "server/front_end.cc"}},
+       {"tests/", "bench/", "cli/", "control/file_systems/provisioning/bootstrap.cc",
+        "server/front_end.cc"}},
       {R"(\busing\s+namespace\s+std\s*;)", "name what is used", {}},
       {R"(\b(atoi|atol|atoll|strtok)\s*\()", "use absl::SimpleAtoi, absl::StrSplit", {"bench/"}},
       {R"(#\s*include\s+<(iostream)>)", "use common/log.h", {"cli/", "bench/", "tests/"}},

@@ -2,11 +2,11 @@
 #include "absl/strings/str_cat.h"
 #include "common/policy/arn.h"
 #include "common/shards.h"
-#include "control/keys/change_data_key.h"
-#include "control/records/typed_records.h"
-#include "control/resources/network.h"
+#include "control/cluster/keys/change_data_key.h"
+#include "control/core/records/typed_records.h"
+#include "control/core/resources/network.h"
 #include "tests/common/temp_dir.h"
-#include "tests/control/backup_engine/test_store.h"
+#include "tests/control/backup/engine/test_store.h"
 #include "tests/rollback/checkers.h"
 
 namespace openefs::control::rollback_test {

@@ -5,12 +5,12 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "control/bucket/bucket_records.h"
-#include "control/bucket/jobs.h"
-#include "control/bucket/sole_writer.h"
-#include "control/repair/jobs.h"
+#include "control/cluster/repair/jobs.h"
+#include "control/file_systems/bucket/bucket_records.h"
+#include "control/file_systems/bucket/jobs.h"
+#include "control/file_systems/bucket/sole_writer.h"
 #include "tests/common/seeds.h"
-#include "tests/control/bucket/test_bucket.h"
+#include "tests/control/file_systems/bucket/test_bucket.h"
 #include "tests/rollback/site.h"
 
 namespace openefs::control::rollback_test {

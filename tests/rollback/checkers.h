@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "control/backup/jobs.h"
-#include "control/repository/repository.h"
+#include "control/backup/repository/repository.h"
+#include "control/backup/service/jobs.h"
 #include "tests/rollback/site.h"
 
 namespace openefs::control::rollback_test {

@@ -6,11 +6,11 @@
 #include <fstream>
 
 #include "absl/strings/str_cat.h"
-#include "control/backup/import.h"
-#include "control/resources/network.h"
-#include "control/transfer/jobs.h"
+#include "control/backup/service/import.h"
+#include "control/core/resources/network.h"
+#include "control/file_systems/transfer/jobs.h"
 #include "tests/common/temp_dir.h"
-#include "tests/control/backup_engine/test_store.h"
+#include "tests/control/backup/engine/test_store.h"
 #include "tests/rollback/checkers.h"
 
 namespace openefs::control::rollback_test {
@@ -252,7 +252,7 @@ class Disasters {
     if (!injures_store_ || !fs::exists(top)) return;
     std::multimap<fs::file_time_type, fs::path> objects;
     for (const auto& entry : fs::recursive_directory_iterator(top)) {
-      // A store without its newest mark waits for an operator (tests/control/store_marks).
+      // A store without its newest mark waits for an operator (tests/control/core/store_marks).
       const bool is_mark = entry.path().string().find("z-mark-") != std::string::npos;
       if (entry.is_regular_file() && !is_mark)
         objects.emplace(entry.last_write_time(), entry.path());

@@ -1,6 +1,6 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "control/replication/lineage.h"
+#include "control/file_systems/replication/lineage.h"
 #include "metadata/contract/lost_data.h"
 #include "tests/rollback/site.h"
 

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "control/replication/destination.h"
-#include "control/snapshots/catalog.h"
-#include "tests/control/snapshots/api_world.h"
+#include "control/file_systems/replication/destination.h"
+#include "control/file_systems/snapshots/catalog.h"
+#include "tests/control/file_systems/snapshots/api_world.h"
 
 namespace openefs::control::rollback_test {
 

@@ -1,7 +1,7 @@
-#include "control/keys/change_data_key.h"
-#include "control/records/typed_records.h"
-#include "control/transfer/jobs.h"
-#include "control/transfer/read_changes.h"
+#include "control/cluster/keys/change_data_key.h"
+#include "control/core/records/typed_records.h"
+#include "control/file_systems/transfer/jobs.h"
+#include "control/file_systems/transfer/read_changes.h"
 #include "tests/rollback/site.h"
 
 namespace openefs::control::rollback_test {

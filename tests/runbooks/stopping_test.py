@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Each command that stops the first host's metadata node, against each fault of the other two. None may take the quorum.
-tests/control/maintenance/assessment_test.cc has the same table with sick, damaged and lagging replicas.
+tests/control/health/maintenance/assessment_test.cc has the same table with sick, damaged and lagging replicas.
 
 usage: stopping_test.py BUILD_DIRECTORY OPENEFS_BINARY
 """

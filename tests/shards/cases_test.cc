@@ -1,9 +1,9 @@
 // What the simulation does not show: costs, placement, opens and locks, data, and the end of it
 // all.
 #include "common/blob_ids.h"
-#include "control/groups/jobs.h"
-#include "control/groups/migration.h"
-#include "control/groups/shard_plan.h"
+#include "control/cluster/groups/jobs.h"
+#include "control/cluster/groups/migration.h"
+#include "control/cluster/groups/shard_plan.h"
 #include "metadata/contract/client_id.h"
 #include "metadata/contract/shard_choice.h"
 #include "metadata/service/request_check.h"

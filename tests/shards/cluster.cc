@@ -2,12 +2,12 @@
 
 #include "common/check.h"
 #include "common/log.h"
-#include "control/groups/jobs.h"
-#include "control/groups/migration.h"
-#include "control/provisioning/namespaces.h"
-#include "control/scheduler/job.h"
+#include "control/cluster/groups/jobs.h"
+#include "control/cluster/groups/migration.h"
+#include "control/core/scheduler/job.h"
+#include "control/file_systems/provisioning/namespaces.h"
 #include "metadata/client/routing.h"
-#include "tests/control/fakes.h"
+#include "tests/control/support/fakes.h"
 #include "tests/metadata/state/test_group.h"
 #include "tests/shards/tree_model.h"
 

@@ -7,7 +7,7 @@
 #include <functional>
 
 #include "common/shards.h"
-#include "control/scheduler/job.h"
+#include "control/core/scheduler/job.h"
 #include "metadata/client/shards/shard_client.h"
 #include "metadata/schema/keys.h"
 #include "tests/migration/world.h"

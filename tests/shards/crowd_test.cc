@@ -2,9 +2,9 @@
 #include <cstdlib>
 #include <iostream>
 
-#include "control/groups/jobs.h"
-#include "control/groups/migration.h"
-#include "control/holders/clients.h"
+#include "control/cluster/groups/jobs.h"
+#include "control/cluster/groups/migration.h"
+#include "control/file_systems/holders/clients.h"
 #include "metadata/contract/client_id.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/limits.h"

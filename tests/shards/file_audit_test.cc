@@ -1,6 +1,6 @@
 // The file audit log of a Max I/O file system: written by the state machines, read as the API does.
 #include "absl/strings/str_cat.h"
-#include "control/audit/file_events.h"
+#include "control/file_systems/audit/file_events.h"
 #include "metadata/state/file_audit_table.h"
 #include "tests/shards/tree.h"
 

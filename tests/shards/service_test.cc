@@ -1,7 +1,7 @@
 // Fairness and metering hold for a Max I/O file system as a whole.
 #include "common/metering/storage.h"
-#include "control/groups/jobs.h"
-#include "control/metering/tree_usage.h"
+#include "control/cluster/groups/jobs.h"
+#include "control/file_systems/metering/tree_usage.h"
 #include "metadata/rules.h"
 #include "tests/shards/tree.h"
 

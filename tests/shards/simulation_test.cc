@@ -2,7 +2,7 @@
 // groups are away, clocks jump and shards migrate.
 #include <catch2/catch.hpp>
 
-#include "control/groups/snapshot_coordinator.h"
+#include "control/cluster/groups/snapshot_coordinator.h"
 #include "metadata/contract/shard_choice.h"
 #include "tests/common/environment.h"
 #include "tests/shards/rest_check.h"

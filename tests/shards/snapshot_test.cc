@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "control/groups/snapshot_coordinator.h"
+#include "control/cluster/groups/snapshot_coordinator.h"
 #include "tests/shards/tree.h"
 
 namespace openefs::shards {

@@ -1,8 +1,8 @@
 // Damage is planted behind the state machine's back. Whoever meets it must change nothing.
 #include "absl/strings/str_cat.h"
-#include "control/quotas/jobs.h"
-#include "control/scheduler/stopped_jobs.h"
-#include "control/snapshots/jobs.h"
+#include "control/core/scheduler/stopped_jobs.h"
+#include "control/file_systems/quotas/jobs.h"
+#include "control/file_systems/snapshots/jobs.h"
 #include "metadata/client/shards/quota_admin.h"
 #include "metadata/schema/quotas.h"
 #include "metadata/schema/versions.h"

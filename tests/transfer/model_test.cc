@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "common/quota_amount.h"
 #include "common/shards.h"
-#include "control/lifecycle/jobs.h"
-#include "control/records/cluster_settings.h"
+#include "control/core/records/cluster_settings.h"
+#include "control/file_systems/lifecycle/jobs.h"
 #include "tests/common/seeds.h"
-#include "tests/control/fakes.h"
+#include "tests/control/support/fakes.h"
 #include "tests/metadata/store/aged_engine.h"
 #include "tests/transfer/volume.h"
 

@@ -7,7 +7,7 @@
 #include "common/blob_ids.h"
 #include "common/quota_amount.h"
 #include "common/sigv4.h"
-#include "control/records/cluster_settings.h"
+#include "control/core/records/cluster_settings.h"
 #include "metadata/schema/packing.h"
 #include "tests/common/seeds.h"
 #include "tests/transfer/tended_volume.h"

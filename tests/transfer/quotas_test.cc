@@ -1,6 +1,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/transfer/jobs.h"
+#include "control/file_systems/transfer/jobs.h"
 #include "metadata/client/shards/quota_admin.h"
 #include "tests/transfer/volume.h"
 

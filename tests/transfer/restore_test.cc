@@ -1,10 +1,10 @@
-#include "control/transfer/restore.h"
+#include "control/file_systems/transfer/restore.h"
 
 #include <set>
 
-#include "control/records/typed_records.h"
-#include "control/transfer/jobs.h"
-#include "control/transfer/list_changes.h"
+#include "control/core/records/typed_records.h"
+#include "control/file_systems/transfer/jobs.h"
+#include "control/file_systems/transfer/list_changes.h"
 #include "metadata/kv/transaction.h"
 #include "metadata/schema/keys.h"
 #include "tests/transfer/volume.h"

@@ -5,14 +5,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/shards.h"
-#include "control/bucket/bucket_records.h"
-#include "control/bucket/jobs.h"
-#include "control/groups/snapshot_coordinator.h"
-#include "control/lifecycle/jobs.h"
-#include "control/records/cluster_settings.h"
+#include "control/cluster/groups/snapshot_coordinator.h"
+#include "control/core/records/cluster_settings.h"
+#include "control/file_systems/bucket/bucket_records.h"
+#include "control/file_systems/bucket/jobs.h"
+#include "control/file_systems/lifecycle/jobs.h"
 #include "metadata/schema/versions.h"
 #include "proto/efs_keys.h"
-#include "tests/control/fakes.h"
+#include "tests/control/support/fakes.h"
 
 namespace openefs::transfer_test {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "control/transfer/read_changes.h"
-#include "control/transfer/transfer.h"
+#include "control/file_systems/transfer/read_changes.h"
+#include "control/file_systems/transfer/transfer.h"
 #include "proto/restore.pb.h"
 #include "tests/transfer/world.h"
 

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "common/clock.h"
-#include "control/scheduler/job.h"
+#include "control/core/scheduler/job.h"
 #include "metadata/client/shards/shard_client.h"
-#include "tests/control/bucket/test_bucket.h"
-#include "tests/control/groups.h"
+#include "tests/control/file_systems/bucket/test_bucket.h"
+#include "tests/control/support/groups.h"
 
 namespace openefs::transfer_test {
 

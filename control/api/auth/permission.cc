@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/policy/arn.h"
-#include "control/http/json_text.h"
-#include "control/http/origin.h"
-#include "control/http/text.h"
+#include "control/web/http/json_text.h"
+#include "control/web/http/origin.h"
+#include "control/web/http/text.h"
 
 namespace openefs::control {
 namespace {

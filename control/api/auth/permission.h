@@ -8,7 +8,7 @@
 
 #include "common/policy/context.h"
 #include "common/policy/policy.h"
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 
 namespace openefs::control {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "common/clock.h"
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 #include "metadata/client/record_store.h"
 
 namespace openefs::control {

@@ -15,9 +15,9 @@
 #include "control/api/backup/tags.h"
 #include "control/api/efs/access_checks.h"
 #include "control/api/efs/resources.h"
-#include "control/backup/plans.h"
-#include "control/http/json_text.h"
-#include "control/records/typed_records.h"
+#include "control/backup/service/plans.h"
+#include "control/core/records/typed_records.h"
+#include "control/web/http/json_text.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::backup {

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "control/api/backup/model.h"
-#include "control/backup/job_records.h"
-#include "control/records/typed_records.h"
-#include "control/resources/metadata_error.h"
+#include "control/backup/service/job_records.h"
+#include "control/core/records/typed_records.h"
+#include "control/core/resources/metadata_error.h"
 
 namespace openefs::control::backup {
 namespace {

@@ -6,9 +6,9 @@
 #include "control/api/backup/parse.h"
 #include "control/api/backup/resources.h"
 #include "control/api/backup/tags.h"
-#include "control/backup/record_keys.h"
-#include "control/backup/recovery_points.h"
-#include "control/backup_engine/stores.h"
+#include "control/backup/engine/stores.h"
+#include "control/backup/service/record_keys.h"
+#include "control/backup/service/recovery_points.h"
 
 namespace openefs::control::backup {
 

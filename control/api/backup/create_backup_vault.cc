@@ -6,10 +6,10 @@
 #include "control/api/backup/errors.h"
 #include "control/api/backup/resources.h"
 #include "control/api/backup/tags.h"
-#include "control/backup/plans.h"
-#include "control/backup/record_keys.h"
-#include "control/backup/recovery_points.h"
-#include "control/resources/master_keys.h"
+#include "control/backup/service/plans.h"
+#include "control/backup/service/record_keys.h"
+#include "control/backup/service/recovery_points.h"
+#include "control/core/resources/master_keys.h"
 
 namespace openefs::control::backup {
 namespace {

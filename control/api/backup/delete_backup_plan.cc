@@ -4,8 +4,8 @@
 #include "control/api/backup/describe.h"
 #include "control/api/backup/errors.h"
 #include "control/api/backup/resources.h"
-#include "control/backup/plans.h"
-#include "control/backup/record_keys.h"
+#include "control/backup/service/plans.h"
+#include "control/backup/service/record_keys.h"
 
 namespace openefs::control::backup {
 

@@ -3,7 +3,7 @@
 #include "control/api/backup/actions.h"
 #include "control/api/backup/errors.h"
 #include "control/api/backup/resources.h"
-#include "control/backup/record_keys.h"
+#include "control/backup/service/record_keys.h"
 
 namespace openefs::control::backup {
 

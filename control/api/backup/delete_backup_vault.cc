@@ -4,9 +4,9 @@
 #include "control/api/backup/actions.h"
 #include "control/api/backup/errors.h"
 #include "control/api/backup/resources.h"
-#include "control/backup/plans.h"
-#include "control/backup/record_keys.h"
-#include "control/backup/recovery_points.h"
+#include "control/backup/service/plans.h"
+#include "control/backup/service/record_keys.h"
+#include "control/backup/service/recovery_points.h"
 
 namespace openefs::control::backup {
 

@@ -1,7 +1,7 @@
 #include "control/api/backup/actions.h"
 #include "control/api/backup/errors.h"
 #include "control/api/backup/resources.h"
-#include "control/backup/recovery_points.h"
+#include "control/backup/service/recovery_points.h"
 
 namespace openefs::control::backup {
 

@@ -9,8 +9,8 @@
 #include "common/text.h"
 #include "common/volume_tags.h"
 #include "control/api/backup/resources.h"
-#include "control/backup/job_records.h"
-#include "control/backup/recovery_points.h"
+#include "control/backup/service/job_records.h"
+#include "control/backup/service/recovery_points.h"
 
 namespace openefs::control::backup {
 namespace {

@@ -3,7 +3,7 @@
 #include "control/api/backup/actions.h"
 #include "control/api/backup/describe.h"
 #include "control/api/backup/errors.h"
-#include "control/backup/recovery_points.h"
+#include "control/backup/service/recovery_points.h"
 
 namespace openefs::control::backup {
 

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_format.h"
 #include "common/text.h"
-#include "control/http/uri.h"
+#include "control/web/http/uri.h"
 
 namespace openefs::control::backup {
 

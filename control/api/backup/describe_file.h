@@ -3,7 +3,7 @@
 
 #include <boost/json/object.hpp>
 
-#include "control/backup_engine/file_lister.h"
+#include "control/backup/engine/file_lister.h"
 
 namespace openefs::control::backup {
 

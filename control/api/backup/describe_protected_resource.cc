@@ -6,7 +6,7 @@
 #include "control/api/backup/resources.h"
 #include "control/api/efs/listing.h"
 #include "control/api/efs/resources.h"
-#include "control/backup/record_keys.h"
+#include "control/backup/service/record_keys.h"
 
 namespace openefs::control::backup {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 
 namespace openefs::control::backup {
 

@@ -7,7 +7,7 @@
 #include "control/api/backup/errors.h"
 #include "control/api/backup/parse.h"
 #include "control/api/backup/resources.h"
-#include "control/backup/record_keys.h"
+#include "control/backup/service/record_keys.h"
 
 namespace openefs::control::backup {
 namespace {

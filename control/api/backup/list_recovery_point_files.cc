@@ -15,10 +15,10 @@
 #include "control/api/backup/errors.h"
 #include "control/api/backup/listing.h"
 #include "control/api/backup/resources.h"
-#include "control/backup/recovery_points.h"
-#include "control/backup_engine/point_rows.h"
-#include "control/backup_engine/stores.h"
-#include "control/http/uri.h"
+#include "control/backup/engine/point_rows.h"
+#include "control/backup/engine/stores.h"
+#include "control/backup/service/recovery_points.h"
+#include "control/web/http/uri.h"
 
 namespace openefs::control::backup {
 namespace {

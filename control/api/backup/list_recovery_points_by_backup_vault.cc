@@ -4,8 +4,8 @@
 #include "control/api/backup/errors.h"
 #include "control/api/backup/listing.h"
 #include "control/api/backup/resources.h"
-#include "control/backup/record_keys.h"
-#include "control/backup/recovery_points.h"
+#include "control/backup/service/record_keys.h"
+#include "control/backup/service/recovery_points.h"
 
 namespace openefs::control::backup {
 

@@ -8,8 +8,8 @@
 #include "control/api/backup/errors.h"
 #include "control/api/backup/resources.h"
 #include "control/api/backup/tags.h"
-#include "control/backup/plans.h"
-#include "control/http/request_id.h"
+#include "control/backup/service/plans.h"
+#include "control/web/http/request_id.h"
 
 namespace openefs::control::backup {
 namespace {

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/policy/arn.h"
 #include "control/api/backup/errors.h"
-#include "control/backup/record_keys.h"
-#include "control/backup/recovery_points.h"
+#include "control/backup/service/record_keys.h"
+#include "control/backup/service/recovery_points.h"
 
 namespace openefs::control::backup {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "control/api/efs/call.h"
-#include "control/backup/record_keys.h"
+#include "control/backup/service/record_keys.h"
 #include "proto/backup.pb.h"
 
 namespace openefs::control::backup {

@@ -14,9 +14,9 @@
 #include "control/api/backup/errors.h"
 #include "control/api/efs/names.h"
 #include "control/api/efs/resources.h"
-#include "control/groups/group_choice.h"
-#include "control/resources/master_keys.h"
-#include "control/resources/network.h"
+#include "control/cluster/groups/group_choice.h"
+#include "control/core/resources/master_keys.h"
+#include "control/core/resources/network.h"
 #include "metadata/client/source_ports.h"
 
 namespace openefs::control::backup {

@@ -8,10 +8,10 @@
 #include "control/api/backup/start_job.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
-#include "control/backup/plans.h"
-#include "control/backup/record_keys.h"
-#include "control/backup/recovery_points.h"
-#include "control/backup_engine/stores.h"
+#include "control/backup/engine/stores.h"
+#include "control/backup/service/plans.h"
+#include "control/backup/service/record_keys.h"
+#include "control/backup/service/recovery_points.h"
 
 namespace openefs::control::backup {
 namespace {

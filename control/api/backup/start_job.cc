@@ -5,7 +5,7 @@
 #include "control/api/backup/describe.h"
 #include "control/api/backup/errors.h"
 #include "control/api/backup/resources.h"
-#include "control/backup/job_records.h"
+#include "control/backup/service/job_records.h"
 
 namespace openefs::control::backup {
 

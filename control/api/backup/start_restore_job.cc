@@ -15,10 +15,10 @@
 #include "control/api/efs/model.h"
 #include "control/api/efs/resources.h"
 #include "control/api/protocol/fresh_id.h"
-#include "control/backup/record_keys.h"
-#include "control/backup/recovery_points.h"
-#include "control/records/restore_directory.h"
-#include "control/transfer/restore.h"
+#include "control/backup/service/record_keys.h"
+#include "control/backup/service/recovery_points.h"
+#include "control/core/records/restore_directory.h"
+#include "control/file_systems/transfer/restore.h"
 
 namespace openefs::control::backup {
 namespace {

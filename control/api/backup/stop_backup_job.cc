@@ -3,8 +3,8 @@
 #include "control/api/backup/actions.h"
 #include "control/api/backup/errors.h"
 #include "control/api/backup/resources.h"
-#include "control/backup/job_records.h"
-#include "control/backup/record_keys.h"
+#include "control/backup/service/job_records.h"
+#include "control/backup/service/record_keys.h"
 
 namespace openefs::control::backup {
 

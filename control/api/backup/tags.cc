@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/backup/errors.h"
 #include "control/api/backup/resources.h"
-#include "control/backup/record_keys.h"
-#include "control/http/text.h"
+#include "control/backup/service/record_keys.h"
+#include "control/web/http/text.h"
 
 namespace openefs::control::backup {
 namespace {

@@ -11,9 +11,9 @@
 #include "control/api/openefs/actions.h"
 #include "control/api/protocol/model.h"
 #include "control/api/protocol/page_marker.h"
-#include "control/audit/audit_log.h"
-#include "control/http/json_text.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/file_systems/audit/audit_log.h"
+#include "control/web/http/json_text.h"
 
 namespace openefs::control::cloudtrail {
 namespace {

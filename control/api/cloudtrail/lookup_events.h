@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 
 namespace openefs::control::cloudtrail {
 

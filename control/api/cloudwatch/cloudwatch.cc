@@ -10,8 +10,8 @@
 #include "control/api/protocol/cbor.h"
 #include "control/api/protocol/model.h"
 #include "control/api/protocol/protocol.h"
-#include "control/http/uri.h"
-#include "control/http/xml.h"
+#include "control/web/http/uri.h"
+#include "control/web/http/xml.h"
 
 namespace openefs::control::cloudwatch {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <variant>
 #include "control/api/efs/call.h"
-#include "control/http/http.h"
+#include "control/web/http/http.h"
 
 namespace openefs::control::cloudwatch {
 

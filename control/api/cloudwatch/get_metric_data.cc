@@ -7,8 +7,8 @@
 #include "absl/strings/str_split.h"
 #include "control/api/cloudwatch/actions.h"
 #include "control/api/cloudwatch/queries.h"
-#include "control/http/json_text.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/web/http/json_text.h"
 
 namespace openefs::control::cloudwatch {
 namespace {

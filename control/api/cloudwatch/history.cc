@@ -5,7 +5,7 @@
 #include <utility>
 #include "control/api/cloudwatch/sync_metric.h"
 #include "control/api/efs/resources.h"
-#include "control/records/system_client.h"
+#include "control/core/records/system_client.h"
 #include "metadata/client/routing.h"
 
 namespace openefs::control::cloudwatch {

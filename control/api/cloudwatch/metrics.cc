@@ -5,7 +5,7 @@
 #include <vector>
 #include "common/metering/storage.h"
 #include "common/metering/throughput.h"
-#include "control/records/meters.h"
+#include "control/core/records/meters.h"
 
 namespace openefs::control::cloudwatch {
 namespace {

@@ -3,9 +3,9 @@
 #include <optional>
 
 #include "control/api/protocol/page_marker.h"
-#include "control/records/typed_records.h"
-#include "control/replication/configuration.h"
-#include "control/replication/lag.h"
+#include "control/core/records/typed_records.h"
+#include "control/file_systems/replication/configuration.h"
+#include "control/file_systems/replication/lag.h"
 
 namespace openefs::control::cloudwatch {
 namespace {

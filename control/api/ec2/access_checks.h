@@ -5,8 +5,8 @@
 
 #include "absl/status/statusor.h"
 #include "control/api/auth/permission.h"
-#include "control/http/form.h"
-#include "control/records/draft.h"
+#include "control/core/records/draft.h"
+#include "control/web/http/form.h"
 
 namespace openefs::control::ec2 {
 

@@ -8,8 +8,8 @@
 #include "control/api/ec2/group_tags.h"
 #include "control/api/ec2/rule_items.h"
 #include "control/api/protocol/fresh_id.h"
-#include "control/http/xml.h"
-#include "control/resources/security_groups.h"
+#include "control/core/resources/security_groups.h"
+#include "control/web/http/xml.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::ec2 {

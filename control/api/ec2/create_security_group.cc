@@ -8,8 +8,8 @@
 #include "control/api/ec2/actions.h"
 #include "control/api/ec2/group_tags.h"
 #include "control/api/ec2/groups.h"
-#include "control/http/xml.h"
-#include "control/resources/security_groups.h"
+#include "control/core/resources/security_groups.h"
+#include "control/web/http/xml.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::ec2 {

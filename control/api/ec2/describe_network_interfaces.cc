@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/ec2/actions.h"
 #include "control/api/ec2/items.h"
-#include "control/http/xml.h"
+#include "control/web/http/xml.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::ec2 {

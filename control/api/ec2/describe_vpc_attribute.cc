@@ -1,5 +1,5 @@
 #include "control/api/ec2/actions.h"
-#include "control/http/xml.h"
+#include "control/web/http/xml.h"
 
 namespace openefs::control::ec2 {
 

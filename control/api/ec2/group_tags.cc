@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "control/http/xml.h"
+#include "control/web/http/xml.h"
 
 namespace openefs::control::ec2 {
 namespace {

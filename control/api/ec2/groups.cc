@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/resources/security_groups.h"
+#include "control/core/resources/security_groups.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::ec2 {

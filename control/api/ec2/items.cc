@@ -10,7 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "common/policy/wildcard.h"
 #include "control/api/protocol/page_marker.h"
-#include "control/http/xml.h"
+#include "control/web/http/xml.h"
 
 namespace openefs::control::ec2 {
 namespace {

@@ -5,7 +5,7 @@
 #include "control/api/ec2/actions.h"
 #include "control/api/ec2/change_rules.h"
 #include "control/api/ec2/rule_items.h"
-#include "control/http/xml.h"
+#include "control/web/http/xml.h"
 
 namespace openefs::control::ec2 {
 

@@ -4,7 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/crc64.h"
-#include "control/http/xml.h"
+#include "control/web/http/xml.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::ec2 {

@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/ip_range.h"
 #include "control/api/auth/permission.h"
-#include "control/http/xml.h"
-#include "control/resources/security_groups.h"
+#include "control/core/resources/security_groups.h"
+#include "control/web/http/xml.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::ec2 {

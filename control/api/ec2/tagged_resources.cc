@@ -4,7 +4,7 @@
 
 #include "control/api/auth/permission.h"
 #include "control/api/ec2/rule_items.h"
-#include "control/resources/security_groups.h"
+#include "control/core/resources/security_groups.h"
 
 namespace openefs::control::ec2 {
 

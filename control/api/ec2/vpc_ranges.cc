@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "control/http/xml.h"
-#include "control/resources/client_networks.h"
-#include "control/resources/network.h"
+#include "control/core/resources/client_networks.h"
+#include "control/core/resources/network.h"
+#include "control/web/http/xml.h"
 #include "metadata/client/client_networks.h"
 
 namespace openefs::control::ec2 {

@@ -7,8 +7,8 @@
 
 #include "common/ip_range.h"
 #include "control/api/ec2/items.h"
-#include "control/records/draft.h"
-#include "control/resources/action.h"
+#include "control/core/records/draft.h"
+#include "control/core/resources/action.h"
 
 namespace openefs::control::ec2 {
 

@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
-#include "control/backup/default_backups.h"
-#include "control/backup/recovery_points.h"
-#include "control/backup_engine/stores.h"
+#include "control/backup/engine/stores.h"
+#include "control/backup/service/default_backups.h"
+#include "control/backup/service/recovery_points.h"
 
 namespace openefs::control::efs {
 

@@ -4,7 +4,7 @@
 
 #include "control/api/efs/model.h"
 #include "control/api/protocol/fresh_id.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
 
 namespace openefs::control::efs {
 

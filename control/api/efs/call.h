@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "control/api/efs/input.h"
-#include "control/records/draft.h"
-#include "control/resources/action.h"
+#include "control/core/records/draft.h"
+#include "control/core/resources/action.h"
 
 namespace openefs::control::efs {
 
@@ -29,7 +29,7 @@ using Meaning = ApiResult (*)(const Call& call);
 inline ApiReply Reply(int status) { return {status, std::nullopt}; }
 inline ApiReply Reply(int status, boost::json::object body) { return {status, std::move(body)}; }
 
-// Reads the request's `members` (model.h) and runs the action as control/records/draft.h says.
+// Reads the request's `members` (model.h) and runs the action as control/core/records/draft.h says.
 ApiResult RunAction(const ApiRequest& request, const char* members, Meaning action);
 // The same for members that were read already.
 ApiResult RunAction(const ApiRequest& request, const Input& input, const std::string& fresh_id,

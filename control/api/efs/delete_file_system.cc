@@ -8,10 +8,10 @@
 #include "control/api/efs/mount_target_places.h"
 #include "control/api/efs/procedure.h"
 #include "control/api/efs/resources.h"
-#include "control/holders/mounts.h"
-#include "control/resources/metadata_error.h"
-#include "control/resources/mount_target_removal.h"
-#include "control/transfer/copy.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/core/resources/mount_target_removal.h"
+#include "control/file_systems/holders/mounts.h"
+#include "control/file_systems/transfer/copy.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {

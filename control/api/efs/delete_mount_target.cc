@@ -1,7 +1,7 @@
 #include "control/api/efs/actions.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
-#include "control/resources/mount_target_removal.h"
+#include "control/core/resources/mount_target_removal.h"
 
 namespace openefs::control::efs {
 

@@ -5,8 +5,8 @@
 #include "common/policy/arn.h"
 #include "control/api/efs/actions.h"
 #include "control/api/efs/replication.h"
-#include "control/replication/configuration.h"
-#include "control/replication/consent.h"
+#include "control/file_systems/replication/configuration.h"
+#include "control/file_systems/replication/consent.h"
 
 namespace openefs::control::efs {
 namespace {

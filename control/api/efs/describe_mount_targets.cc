@@ -10,7 +10,7 @@
 #include "control/api/efs/resources.h"
 #include "control/api/efs/security_groups.h"
 #include "control/api/protocol/page_marker.h"
-#include "control/resources/network.h"
+#include "control/core/resources/network.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {

@@ -5,9 +5,9 @@
 #include "control/api/efs/listing.h"
 #include "control/api/efs/replication.h"
 #include "control/api/protocol/page_marker.h"
-#include "control/records/typed_records.h"
-#include "control/replication/configuration.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/records/typed_records.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/file_systems/replication/configuration.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {

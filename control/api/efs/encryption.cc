@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
-#include "control/resources/master_keys.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/master_keys.h"
+#include "control/core/resources/metadata_error.h"
 #include "metadata/secrets/own_kms.h"
 
 namespace openefs::control::efs {

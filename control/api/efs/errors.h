@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::control::efs {

@@ -1,8 +1,8 @@
 #include "control/api/efs/feature_version.h"
 
 #include "control/api/efs/errors.h"
-#include "control/records/system_client.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/records/system_client.h"
+#include "control/core/resources/metadata_error.h"
 
 namespace openefs::control::efs {
 

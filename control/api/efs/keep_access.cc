@@ -10,7 +10,7 @@
 #include "control/api/efs/procedure.h"
 #include "control/api/efs/resources.h"
 #include "control/api/efs/security_groups.h"
-#include "control/resources/security_groups.h"
+#include "control/core/resources/security_groups.h"
 
 namespace openefs::control::efs {
 namespace {

@@ -5,7 +5,7 @@
 #include <boost/json/object.hpp>
 #include <variant>
 
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 
 namespace openefs::control::efs {
 

@@ -9,7 +9,7 @@
 #include "common/address_pool.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/feature_version.h"
-#include "control/resources/network.h"
+#include "control/core/resources/network.h"
 #include "metadata/client/mount_addresses.h"
 #include "metadata/contract/features.h"
 #include "proto/efs_keys.h"

@@ -11,8 +11,8 @@
 #include "control/api/efs/errors.h"
 #include "control/api/efs/feature_version.h"
 #include "control/api/efs/replication.h"
-#include "control/replication/consent.h"
-#include "control/replication/peer_client.h"
+#include "control/file_systems/replication/consent.h"
+#include "control/file_systems/replication/peer_client.h"
 #include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 

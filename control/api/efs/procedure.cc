@@ -9,7 +9,7 @@
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
 #include "control/api/protocol/protocol.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
 
 namespace openefs::control::efs {
 namespace {

@@ -2,7 +2,7 @@
 #include "control/api/efs/check_policy.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
-#include "control/resources/access_rules.h"
+#include "control/core/resources/access_rules.h"
 
 namespace openefs::control::efs {
 

@@ -3,9 +3,9 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
-#include "control/quotas/quota_tags.h"
-#include "control/quotas/quota_text.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/file_systems/quotas/quota_tags.h"
+#include "control/file_systems/quotas/quota_text.h"
 
 namespace openefs::control::efs {
 

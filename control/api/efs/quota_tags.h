@@ -1,4 +1,4 @@
-// The API's part in the quotas that tags define (control/quotas/quota_tags.h).
+// The API's part in the quotas that tags define (control/file_systems/quotas/quota_tags.h).
 #pragma once
 
 #include <optional>

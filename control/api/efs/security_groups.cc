@@ -3,7 +3,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "control/resources/security_groups.h"
+#include "control/core/resources/security_groups.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {

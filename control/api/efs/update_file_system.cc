@@ -5,8 +5,8 @@
 #include "control/api/efs/lifecycle.h"
 #include "control/api/efs/resources.h"
 #include "control/api/efs/throughput.h"
-#include "control/records/system_client.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/records/system_client.h"
+#include "control/core/resources/metadata_error.h"
 #include "metadata/client/cluster_time.h"
 
 namespace openefs::control::efs {

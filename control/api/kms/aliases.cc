@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/api/kms/errors.h"
-#include "control/resources/master_keys.h"
+#include "control/core/resources/master_keys.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::kms {

@@ -5,7 +5,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "control/api/kms/errors.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
 #include "metadata/secrets/master_key.h"
 
 namespace openefs::control::kms {

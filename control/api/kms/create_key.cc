@@ -7,7 +7,7 @@
 #include "control/api/kms/key_policy.h"
 #include "control/api/kms/keys.h"
 #include "control/api/kms/tags.h"
-#include "control/resources/master_keys.h"
+#include "control/core/resources/master_keys.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::kms {

@@ -1,6 +1,6 @@
 #include "control/api/kms/actions.h"
 #include "control/api/kms/keys.h"
-#include "control/resources/master_keys.h"
+#include "control/core/resources/master_keys.h"
 
 namespace openefs::control::kms {
 

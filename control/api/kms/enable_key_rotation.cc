@@ -3,9 +3,9 @@
 
 #include "control/api/kms/actions.h"
 #include "control/api/kms/keys.h"
-#include "control/records/system_client.h"
-#include "control/resources/master_keys.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/records/system_client.h"
+#include "control/core/resources/master_keys.h"
+#include "control/core/resources/metadata_error.h"
 #include "metadata/client/cluster_time.h"
 
 namespace openefs::control::kms {

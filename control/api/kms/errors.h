@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 
 namespace openefs::control::kms {
 

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/policy/arn.h"
 #include "control/api/kms/errors.h"
-#include "control/resources/master_keys.h"
+#include "control/core/resources/master_keys.h"
 
 namespace openefs::control::kms {
 namespace {

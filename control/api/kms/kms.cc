@@ -14,10 +14,10 @@
 #include "control/api/kms/errors.h"
 #include "control/api/kms/shapes.h"
 #include "control/api/protocol/model.h"
-#include "control/http/json_text.h"
-#include "control/http/request_id.h"
-#include "control/resources/master_keys.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/master_keys.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/web/http/json_text.h"
+#include "control/web/http/request_id.h"
 
 namespace openefs::control::kms {
 namespace {

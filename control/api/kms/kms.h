@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "control/api/auth/permission.h"
 #include "control/api/efs/call.h"
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 
 namespace openefs::control::kms {
 

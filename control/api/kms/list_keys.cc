@@ -4,7 +4,7 @@
 #include "control/api/kms/actions.h"
 #include "control/api/kms/page.h"
 #include "control/api/protocol/page_marker.h"
-#include "control/resources/master_keys.h"
+#include "control/core/resources/master_keys.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::kms {

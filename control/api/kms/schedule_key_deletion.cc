@@ -3,7 +3,7 @@
 
 #include "control/api/kms/actions.h"
 #include "control/api/kms/keys.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
 #include "metadata/client/cluster_time.h"
 
 namespace openefs::control::kms {
@@ -23,8 +23,8 @@ ApiReply Scheduled(const Call& call, const pb::KmsKey& key, int64_t days) {
 
 }  // namespace
 
-// A background job removes the key (control/keys/remove_master_keys.cc). Both go by the time of the
-// cluster: a host whose clock is wrong must not end a key early.
+// A background job removes the key (control/cluster/keys/remove_master_keys.cc). Both go by the
+// time of the cluster: a host whose clock is wrong must not end a key early.
 ApiResult ScheduleKeyDeletion(const Call& call) {
   const int64_t days =
       call.input.Has("PendingWindowInDays") ? call.input.Number("PendingWindowInDays") : kUsualDays;

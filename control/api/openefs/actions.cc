@@ -1,7 +1,7 @@
 #include "control/api/openefs/actions.h"
 
 #include "absl/strings/str_cat.h"
-#include "control/replication/peer_client.h"
+#include "control/file_systems/replication/peer_client.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {

@@ -6,7 +6,7 @@
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/snapshots.h"
-#include "control/transfer/copy.h"
+#include "control/file_systems/transfer/copy.h"
 #include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 

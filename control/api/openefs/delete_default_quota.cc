@@ -3,7 +3,7 @@
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/home_directories.h"
 #include "control/api/openefs/quotas.h"
-#include "control/quotas/default_quota_rules.h"
+#include "control/file_systems/quotas/default_quota_rules.h"
 
 namespace openefs::control::api {
 

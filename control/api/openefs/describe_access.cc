@@ -3,8 +3,8 @@
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/presets.h"
-#include "control/resources/metadata_error.h"
-#include "control/resources/restrictions.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/core/resources/restrictions.h"
 #include "metadata/client/admission.h"
 #include "metadata/client/source_ports.h"
 

@@ -9,9 +9,9 @@
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/front_ends.h"
-#include "control/metering/top_activity.h"
-#include "control/records/system_client.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/records/system_client.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/file_systems/metering/top_activity.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::api {

@@ -10,7 +10,7 @@
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/front_ends.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::api {

@@ -1,8 +1,8 @@
 #include <utility>
 
 #include "control/api/openefs/actions.h"
-#include "control/resources/metadata_error.h"
-#include "control/status/cluster_monitor.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/health/status/cluster_monitor.h"
 
 namespace openefs::control::api {
 

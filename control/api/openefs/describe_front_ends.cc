@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/front_ends.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
 
 namespace openefs::control::api {
 namespace {

@@ -13,11 +13,11 @@
 #include "control/api/efs/errors.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/nfs_clients.h"
-#include "control/holders/clients.h"
-#include "control/holders/held_paths.h"
-#include "control/holders/holdings.h"
-#include "control/records/look_up_path.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/records/look_up_path.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/file_systems/holders/clients.h"
+#include "control/file_systems/holders/held_paths.h"
+#include "control/file_systems/holders/holdings.h"
 
 namespace openefs::control::api {
 namespace {

@@ -4,9 +4,9 @@
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/rates.h"
 #include "control/api/openefs/storage_classes.h"
-#include "control/http/json_text.h"
-#include "control/records/meters.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/records/meters.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/web/http/json_text.h"
 #include "metadata/client/effective_throughput.h"
 #include "proto/efs_keys.h"
 

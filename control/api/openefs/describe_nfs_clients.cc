@@ -3,7 +3,7 @@
 #include "control/api/efs/errors.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/nfs_clients.h"
-#include "control/holders/clients.h"
+#include "control/file_systems/holders/clients.h"
 
 namespace openefs::control::api {
 

@@ -5,7 +5,7 @@
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/home_directories.h"
 #include "control/api/openefs/quotas.h"
-#include "control/quotas/quota_text.h"
+#include "control/file_systems/quotas/quota_text.h"
 
 namespace openefs::control::api {
 namespace {

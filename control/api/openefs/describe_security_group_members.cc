@@ -1,6 +1,6 @@
 #include "control/api/efs/security_groups.h"
 #include "control/api/openefs/actions.h"
-#include "control/resources/security_groups.h"
+#include "control/core/resources/security_groups.h"
 
 namespace openefs::control::api {
 

@@ -2,7 +2,7 @@
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/snapshot_restores.h"
-#include "control/transfer/restore.h"
+#include "control/file_systems/transfer/restore.h"
 
 namespace openefs::control::api {
 

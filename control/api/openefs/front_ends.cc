@@ -1,7 +1,7 @@
 #include "control/api/openefs/front_ends.h"
 
 #include <utility>
-#include "control/records/system_client.h"
+#include "control/core/records/system_client.h"
 
 namespace openefs::control::api {
 

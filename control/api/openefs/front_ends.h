@@ -2,7 +2,7 @@
 #pragma once
 
 #include "absl/status/statusor.h"
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::control::api {

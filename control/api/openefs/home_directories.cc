@@ -3,8 +3,8 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
-#include "control/records/system_client.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/records/system_client.h"
+#include "control/core/resources/metadata_error.h"
 #include "metadata/contract/features.h"
 
 namespace openefs::control::api {

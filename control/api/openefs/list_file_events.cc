@@ -15,8 +15,8 @@
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
-#include "control/audit/file_events.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/file_systems/audit/file_events.h"
 
 namespace openefs::control::api {
 namespace {

@@ -6,7 +6,7 @@
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/snapshots.h"
-#include "control/transfer/list_changes.h"
+#include "control/file_systems/transfer/list_changes.h"
 #include "metadata/contract/change_rows.h"
 
 namespace openefs::control::api {

@@ -10,8 +10,8 @@
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/snapshots.h"
-#include "control/holders/clients.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/file_systems/holders/clients.h"
 #include "metadata/contract/features.h"
 
 namespace openefs::control::api {

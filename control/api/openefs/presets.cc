@@ -1,6 +1,6 @@
 #include "control/api/openefs/presets.h"
 
-#include "control/resources/restrictions.h"
+#include "control/core/resources/restrictions.h"
 
 namespace openefs::control::api {
 

@@ -2,7 +2,7 @@
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/presets.h"
-#include "control/resources/restrictions.h"
+#include "control/core/resources/restrictions.h"
 
 namespace openefs::control::api {
 

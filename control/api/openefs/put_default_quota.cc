@@ -5,9 +5,9 @@
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/home_directories.h"
 #include "control/api/openefs/quotas.h"
-#include "control/quotas/default_quota_rules.h"
-#include "control/quotas/quota_paths.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/file_systems/quotas/default_quota_rules.h"
+#include "control/file_systems/quotas/quota_paths.h"
 
 namespace openefs::control::api {
 namespace {

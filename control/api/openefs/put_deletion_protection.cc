@@ -2,8 +2,8 @@
 #include "control/api/efs/feature_version.h"
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
-#include "control/groups/snapshot_coordinator.h"
-#include "control/resources/metadata_error.h"
+#include "control/cluster/groups/snapshot_coordinator.h"
+#include "control/core/resources/metadata_error.h"
 #include "metadata/contract/features.h"
 
 namespace openefs::control::api {

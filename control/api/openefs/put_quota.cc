@@ -3,9 +3,9 @@
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/quotas.h"
-#include "control/quotas/default_quota_rules.h"
-#include "control/quotas/quota_paths.h"
-#include "control/quotas/quota_tags.h"
+#include "control/file_systems/quotas/default_quota_rules.h"
+#include "control/file_systems/quotas/quota_paths.h"
+#include "control/file_systems/quotas/quota_tags.h"
 
 namespace openefs::control::api {
 namespace {

@@ -2,7 +2,7 @@
 #include "control/api/efs/errors.h"
 #include "control/api/efs/security_groups.h"
 #include "control/api/openefs/actions.h"
-#include "control/resources/security_groups.h"
+#include "control/core/resources/security_groups.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::api {

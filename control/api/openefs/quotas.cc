@@ -5,12 +5,12 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
-#include "control/quotas/default_quota_rules.h"
-#include "control/quotas/quota_paths.h"
-#include "control/quotas/quota_tags.h"
-#include "control/quotas/quota_text.h"
-#include "control/records/counter_mark.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/records/counter_mark.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/file_systems/quotas/default_quota_rules.h"
+#include "control/file_systems/quotas/quota_paths.h"
+#include "control/file_systems/quotas/quota_tags.h"
+#include "control/file_systems/quotas/quota_text.h"
 
 namespace openefs::control::api {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "common/metering/throughput.h"
 #include "control/api/efs/errors.h"
-#include "control/http/json_text.h"
+#include "control/web/http/json_text.h"
 
 namespace openefs::control::api {
 namespace {

@@ -3,8 +3,8 @@
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/snapshot_restores.h"
 #include "control/api/openefs/snapshots.h"
-#include "control/backup/running_restores.h"
-#include "control/transfer/restore.h"
+#include "control/backup/service/running_restores.h"
+#include "control/file_systems/transfer/restore.h"
 
 namespace openefs::control::api {
 namespace {

@@ -1,7 +1,7 @@
 #include "control/api/openefs/snapshot_restores.h"
 
 #include "common/text.h"
-#include "control/transfer/restore.h"
+#include "control/file_systems/transfer/restore.h"
 
 namespace openefs::control::api {
 namespace {

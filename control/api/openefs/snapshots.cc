@@ -3,8 +3,8 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
-#include "control/resources/metadata_error.h"
-#include "control/snapshots/retention.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/file_systems/snapshots/retention.h"
 
 namespace openefs::control::api {
 

@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "control/api/efs/call.h"
-#include "control/groups/snapshot_coordinator.h"
-#include "control/snapshots/catalog.h"
+#include "control/cluster/groups/snapshot_coordinator.h"
+#include "control/file_systems/snapshots/catalog.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::control::api {

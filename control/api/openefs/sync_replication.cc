@@ -1,9 +1,9 @@
 #include "control/api/efs/errors.h"
 #include "control/api/efs/replication.h"
 #include "control/api/openefs/actions.h"
-#include "control/records/typed_records.h"
-#include "control/replication/configuration.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/records/typed_records.h"
+#include "control/core/resources/metadata_error.h"
+#include "control/file_systems/replication/configuration.h"
 
 namespace openefs::control::api {
 

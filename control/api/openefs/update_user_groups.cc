@@ -7,8 +7,8 @@
 #include "control/api/efs/errors.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/home_directories.h"
-#include "control/records/typed_records.h"
-#include "control/resources/metadata_error.h"
+#include "control/core/records/typed_records.h"
+#include "control/core/resources/metadata_error.h"
 #include "proto/home_directories.pb.h"
 #include "proto/home_directory_keys.h"
 

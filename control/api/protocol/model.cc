@@ -14,7 +14,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "common/check.h"
-#include "control/http/text.h"
+#include "control/web/http/text.h"
 
 namespace openefs::control {
 namespace {

@@ -12,8 +12,8 @@
 #include <variant>
 
 #include "control/api/protocol/shape.h"
-#include "control/http/form.h"
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
+#include "control/web/http/form.h"
 
 namespace openefs::control {
 

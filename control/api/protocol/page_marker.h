@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 
 namespace openefs::control {
 

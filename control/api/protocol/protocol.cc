@@ -12,7 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "common/text.h"
 #include "control/api/protocol/cbor.h"
-#include "control/http/xml.h"
+#include "control/web/http/xml.h"
 
 namespace openefs::control {
 namespace {

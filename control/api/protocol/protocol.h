@@ -4,9 +4,9 @@
 
 #include <string>
 
-#include "control/http/http.h"
-#include "control/http/signature.h"
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
+#include "control/web/http/http.h"
+#include "control/web/http/signature.h"
 
 namespace openefs::control {
 

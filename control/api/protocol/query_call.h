@@ -4,9 +4,9 @@
 #include <string>
 #include <variant>
 
-#include "control/http/form.h"
-#include "control/records/draft.h"
-#include "control/resources/action.h"
+#include "control/core/records/draft.h"
+#include "control/core/resources/action.h"
+#include "control/web/http/form.h"
 
 namespace openefs::control {
 

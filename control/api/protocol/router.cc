@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "control/http/uri.h"
+#include "control/web/http/uri.h"
 
 namespace openefs::control {
 namespace {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 
 namespace openefs::control {
 

@@ -1,6 +1,6 @@
 #include "common/policy/arn.h"
 #include "control/api/sts/actions.h"
-#include "control/http/xml.h"
+#include "control/web/http/xml.h"
 
 namespace openefs::control::sts {
 

@@ -39,8 +39,8 @@ pb::FsError TakeNewStore(OperationContext& context, const pb::DataNode& known, p
   if (context.environment.rules < kRulesAdmittedDisks || AllPlacementGroups(txn).empty()) {
     return LoseAllPlaces(txn, known.node_id()) ? pb::FS_OK : pb::FS_NOTEMPTY;
   }
-  // This group cannot tell which blobs need the old store: control/repair/admit_disks.cc decides.
-  // That holds for a node without places too, which may have lost them while it was down.
+  // This group cannot tell which blobs need the old store: control/cluster/repair/admit_disks.cc
+  // decides. That holds for a node without places too, which may have lost them while it was down.
   node.set_offered_store_id(node.store_id());
   node.set_store_id(known.store_id());
   node.set_status(pb::NODE_DOWN);

@@ -8,7 +8,7 @@
 
 #include "tests/common/wait.h"
 #include "tests/control/api/fixture.h"
-#include "tests/control/api/raw_client.h"
+#include "tests/control/support/raw_client.h"
 
 namespace openefs::control {
 namespace {

@@ -8,13 +8,13 @@
 #include "absl/strings/str_join.h"
 #include "control/api/dispatcher.h"
 #include "control/api/query.h"
-#include "control/audit/audit_log.h"
-#include "control/http/json_text.h"
+#include "control/file_systems/audit/audit_log.h"
+#include "control/web/http/json_text.h"
 #include "metadata/fsck/row_form.h"
 #include "metadata/state/audit_table.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/kms/kms_fixture.h"
-#include "tests/control/api/request_text.h"
+#include "tests/control/support/request_text.h"
 
 namespace openefs::control {
 namespace {

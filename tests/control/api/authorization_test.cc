@@ -14,13 +14,13 @@
 #include "control/api/backup/actions.h"
 #include "control/api/cloudwatch/cloudwatch.h"
 #include "control/api/dispatcher.h"
-#include "control/backup/record_keys.h"
-#include "control/resources/security_groups.h"
+#include "control/backup/service/record_keys.h"
+#include "control/core/resources/security_groups.h"
 #include "proto/backup.pb.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/ec2/query_fixture.h"
 #include "tests/control/api/kms/kms_fixture.h"
-#include "tests/control/api/request_text.h"
+#include "tests/control/support/request_text.h"
 
 namespace openefs::control {
 namespace {

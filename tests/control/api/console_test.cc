@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 #include <string>
 
-#include "tests/control/api/request_text.h"
+#include "tests/control/support/request_text.h"
 
 namespace openefs::control {
 namespace {

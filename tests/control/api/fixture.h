@@ -5,12 +5,12 @@
 
 #include "common/clock.h"
 #include "common/random.h"
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 #include "metadata/client/record_store.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
-#include "tests/control/api/request_text.h"
-#include "tests/control/api/system_group.h"
+#include "tests/control/support/request_text.h"
+#include "tests/control/support/system_group.h"
 
 namespace openefs::control {
 

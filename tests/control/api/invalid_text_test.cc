@@ -5,8 +5,8 @@
 #include "common/text.h"
 #include "control/api/dispatcher.h"
 #include "control/api/protocol/protocol.h"
-#include "control/keys/access_key_admin.h"
-#include "control/resources/network.h"
+#include "control/cluster/keys/access_key_admin.h"
+#include "control/core/resources/network.h"
 #include "tests/control/api/efs/efs_fixture.h"
 #include "tests/control/api/fixture.h"
 

@@ -38,7 +38,7 @@ class Job {
   bool running_ = false;
 };
 
-// As control/transfer/transfer.cc.
+// As control/file_systems/transfer/transfer.cc.
 class Restorer final : public Job {
  public:
   Restorer(NfsClient* client, Environment* env, Histories* histories)
@@ -59,7 +59,7 @@ class Restorer final : public Job {
   uint64_t asked_ = 0;
 };
 
-// As control/groups/migration.cc.
+// As control/cluster/groups/migration.cc.
 class Migrator final : public Job {
  public:
   using Job::Job;

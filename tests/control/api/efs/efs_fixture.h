@@ -7,10 +7,10 @@
 
 #include "common/clock.h"
 #include "common/random.h"
-#include "control/resources/action.h"
+#include "control/core/resources/action.h"
 #include "metadata/client/record_store.h"
 #include "proto/efs.pb.h"
-#include "tests/control/api/test_cluster.h"
+#include "tests/control/support/test_cluster.h"
 
 namespace openefs::control {
 

@@ -1,9 +1,9 @@
 // Which file systems are encrypted, and by what.
 #include <catch2/catch.hpp>
 
-#include "control/keys/change_data_key.h"
-#include "control/records/typed_records.h"
-#include "control/resources/master_keys.h"
+#include "control/cluster/keys/change_data_key.h"
+#include "control/core/records/typed_records.h"
+#include "control/core/resources/master_keys.h"
 #include "metadata/secrets/master_key.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/kms/kms_fixture.h"

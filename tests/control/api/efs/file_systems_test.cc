@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/config/api_limits.h"
-#include "control/records/draft.h"
+#include "control/core/records/draft.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/efs/efs_fixture.h"
 

@@ -164,7 +164,7 @@ TEST_CASE("nothing is left of a mount target that is deleted") {
   CHECK(efs.FileSystem(id).mount_targets() == 0);
   CHECK(efs.Count("mount-target/") + efs.Count("mount-target-of/") == 0);
   CHECK(efs.Count("resting-address/") ==
-        1);  // control/provisioning/release_addresses.cc does the rest
+        1);  // control/file_systems/provisioning/release_addresses.cc does the rest
   const ApiError error = efs.Error("DeleteMountTarget", {{"MountTargetId", mount_target}});
   CHECK(error.status == 404);
   CHECK(error.code == "MountTargetNotFound");

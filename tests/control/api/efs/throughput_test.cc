@@ -1,7 +1,7 @@
 #include <boost/json/parse.hpp>
 #include <catch2/catch.hpp>
 
-#include "control/records/system_client.h"
+#include "control/core/records/system_client.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/efs/efs_fixture.h"
 

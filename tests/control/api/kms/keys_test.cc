@@ -3,11 +3,11 @@
 #include <boost/json/parse.hpp>
 #include <catch2/catch.hpp>
 
-#include "control/keys/jobs.h"
-#include "control/status/record_check.h"
+#include "control/cluster/keys/jobs.h"
+#include "control/health/status/record_check.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/kms/kms_fixture.h"
-#include "tests/control/fakes.h"
+#include "tests/control/support/fakes.h"
 
 namespace openefs::control {
 namespace {

@@ -1,0 +1,188 @@
+#include "control/file_systems/transfer/write_changes.h"
+
+#include <utility>
+#include <vector>
+
+#include "common/assign_or_return.h"
+#include "common/blob_ids.h"
+#include "common/cold_bucket.h"
+#include "common/limits.h"
+#include "control/file_systems/transfer/shard_calls.h"
+#include "control/file_systems/transfer/windowed_calls.h"
+#include "metadata/contract/change_rows.h"
+
+namespace openefs::control {
+namespace {
+
+// Of one operation: half of what a metadata node accepts.
+constexpr size_t kAppliedBytes = size_t{1} << 20;
+
+// A blob range and its back reference take about as much as a shorter extent.
+constexpr size_t kLeastPackedBytes = 128;
+
+// The extents that share one blob.
+struct NewBlobRows {
+  std::vector<pb::ApplyRows::Row*> rows;
+  std::string data;
+  bool is_pack = false;
+  bool in_bucket = false;
+};
+
+uint64_t DataBytesOf(const std::vector<pb::ApplyRows::Row*>& rows) {
+  uint64_t bytes = 0;
+  for (const pb::ApplyRows::Row* row : rows) bytes += row->change().data().size();
+  return bytes;
+}
+
+void MoveIntoBlobs(const std::vector<pb::ApplyRows::Row*>& rows, bool packs,
+                   std::vector<NewBlobRows>* blobs) {
+  for (pb::ApplyRows::Row* row : rows) {
+    std::string data = std::exchange(*row->mutable_change()->mutable_data(), {});
+    const bool joins = packs && !blobs->empty() && blobs->back().is_pack &&
+                       blobs->back().data.size() + data.size() <= kMaxIoBytes;
+    if (packs) row->set_packed_length(static_cast<uint32_t>(data.size()));
+    if (!joins) {
+      blobs->push_back({{row}, std::move(data), packs});
+      continue;
+    }
+    row->set_packed_offset(static_cast<uint32_t>(blobs->back().data.size()));
+    blobs->back().rows.push_back(row);
+    blobs->back().data += data;
+  }
+}
+
+bool FollowsInFile(const pb::ChangeRow& before, const pb::ChangeRow& row) {
+  const auto first = metadata::ParseChangeKey(before.key());
+  const auto second = metadata::ParseChangeKey(row.key());
+  return first.has_value() && second.has_value() && first->inode == second->inode &&
+         first->number + row.data().size() == second->number;
+}
+
+// Adjacent extents of a file share an object. Those that are too short for one stay in `rows`.
+void MoveIntoObjects(uint64_t least_bytes, std::vector<pb::ApplyRows::Row*>* rows,
+                     std::vector<NewBlobRows>* blobs) {
+  std::vector<std::vector<pb::ApplyRows::Row*>> runs;
+  uint64_t run_bytes = 0;
+  for (pb::ApplyRows::Row* row : std::exchange(*rows, {})) {
+    run_bytes += row->change().data().size();
+    if (runs.empty() || run_bytes > kMostObjectBytes ||
+        !FollowsInFile(runs.back().back()->change(), row->change())) {
+      runs.emplace_back();
+      run_bytes = row->change().data().size();
+    }
+    runs.back().push_back(row);
+  }
+  for (const std::vector<pb::ApplyRows::Row*>& run : runs) {
+    if (DataBytesOf(run) < least_bytes) {
+      rows->insert(rows->end(), run.begin(), run.end());
+      continue;
+    }
+    NewBlobRows& object = blobs->emplace_back(NewBlobRows{run, "", false, true});
+    object.data.reserve(DataBytesOf(run));
+    for (pb::ApplyRows::Row* row : run) {
+      row->set_packed_offset(static_cast<uint32_t>(object.data.size()));
+      row->set_packed_length(static_cast<uint32_t>(row->change().data().size()));
+      object.data += std::exchange(*row->mutable_change()->mutable_data(), {});
+    }
+  }
+}
+
+// Applies no rows. A transfer that is paused for lack of metadata space would otherwise upload its
+// batch in every attempt, and each unused object is billed for a week.
+absl::Status CheckTakesRows(const TransferContext& context, FileSystemId shard, uint64_t number) {
+  pb::Operation probe;
+  probe.mutable_apply_rows()->set_number(number);
+  return CallShard(context.metadata, context.signal, shard, probe).status();
+}
+
+absl::Status StoreExtents(const TransferContext& context, FileSystemId shard, bool takes_packs,
+                          pb::ApplyRows* apply) {
+  std::vector<pb::ApplyRows::Row*> large;
+  std::vector<pb::ApplyRows::Row*> small;
+  for (pb::ApplyRows::Row& row : *apply->mutable_rows()) {
+    const size_t bytes = row.change().data().size();
+    if (bytes >= kLeastPackedBytes) (bytes > kInlineBytes ? large : small).push_back(&row);
+  }
+  if (!takes_packs || DataBytesOf(small) <= kInlineBytes) small.clear();
+  if (large.empty() && small.empty()) return absl::OkStatus();
+  DataPlacement placement;
+  if (context.place_data) {
+    OPENEFS_ASSIGN_OR_RETURN(placement,
+                             context.place_data(DataBytesOf(large) + DataBytesOf(small)));
+  }
+  std::vector<NewBlobRows> blobs;
+  if (placement.in_bucket) {
+    MoveIntoObjects(placement.standard_is_short ? 0 : kLeastObjectBytes, &large, &blobs);
+    if (!placement.standard_has_room) MoveIntoObjects(0, &small, &blobs);
+  }
+  if (!blobs.empty()) OPENEFS_RETURN_IF_ERROR(CheckTakesRows(context, shard, apply->number()));
+  MoveIntoBlobs(large, /*packs=*/false, &blobs);
+  MoveIntoBlobs(small, placement.standard_has_room, &blobs);
+  const auto start = [&](size_t i, auto done) {
+    const bool is_warm = blobs[i].is_pack || placement.in_bucket != blobs[i].in_bucket;
+    const StorageClass in = is_warm ? StorageClass::kStandard : placement.storage_class;
+    context.blobs.Write(
+        {Buffer::FromString(std::move(blobs[i].data))},
+        {context.home.key, {in, context.home.zone}, kMoveRequester, blobs[i].in_bucket},
+        std::move(done));
+  };
+  const auto finish = [&](size_t i, const datastore::WrittenBlob& written) {
+    for (pb::ApplyRows::Row* row : blobs[i].rows) {
+      pb::NewBlob& blob = *row->mutable_blob();
+      *blob.mutable_id() = ToProto(written.id);
+      blob.set_length(written.length);
+      blob.set_missing_mask(written.missing_mask);
+      blob.set_membership(written.membership);
+    }
+    return absl::OkStatus();
+  };
+  return RunWindowed<datastore::WrittenBlob>(context.signal, blobs.size(), kTransferBlobWindow,
+                                             start, finish);
+}
+
+absl::Status ApplyToShard(const TransferContext& context, FileSystemId shard, bool takes_packs,
+                          pb::Operation* operation) {
+  pb::ApplyRows& apply = *operation->mutable_apply_rows();
+  OPENEFS_RETURN_IF_ERROR(StoreExtents(context, shard, takes_packs, &apply));
+  while (true) {  // ends: every entry applies rows or counts extents
+    const auto result = CallShard(context.metadata, context.signal, shard, *operation);
+    if (!result.ok()) return result.status();
+    const pb::TransferState& state = result->transfer().state();
+    if (state.phase() > pb::TransferState::RECEIVING) return absl::OkStatus();
+    if (!apply.last() && state.cursor() >= apply.next()) return absl::OkStatus();
+  }
+}
+
+}  // namespace
+
+absl::Status WriteChanges(const TransferContext& context, FileSystemId shard,
+                          const pb::TransferResult& transfer, pb::ChangeBatch batch) {
+  const pb::TransferState& state = transfer.state();
+  OPENEFS_RETURN_IF_ERROR(metadata::CheckChangeBatch(shard, batch));
+  pb::Operation operation;
+  pb::ApplyRows& apply = *operation.mutable_apply_rows();
+  apply.set_number(state.number());
+  apply.set_after(batch.after());
+  size_t bytes = 0;
+  for (pb::ChangeRow& row : *batch.mutable_rows()) {
+    if (row.key() <= state.cursor()) continue;
+    // Ending before the row lets the small extents of an operation fill exactly one pack.
+    const size_t row_bytes =
+        row.value().size() + (row.data().size() > kInlineBytes ? 0 : row.data().size());
+    if (apply.rows_size() == metadata::kMaxAppliedRows || bytes + row_bytes > kAppliedBytes) {
+      OPENEFS_RETURN_IF_ERROR(ApplyToShard(context, shard, transfer.takes_packs(), &operation));
+      apply.set_after(apply.next());
+      apply.clear_rows();
+      bytes = 0;
+    }
+    row.DiscardUnknownFields();
+    bytes += row.key().size() + row_bytes;
+    apply.set_next(row.key());
+    *apply.add_rows()->mutable_change() = std::move(row);
+  }
+  apply.set_next(batch.next());
+  apply.set_last(batch.last());
+  return ApplyToShard(context, shard, transfer.takes_packs(), &operation);
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,94 @@
+#include "control/health/notices/message.h"
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "common/text.h"
+
+namespace openefs::control {
+namespace {
+
+std::string SubjectOfNotice(const Notice& notice) {
+  constexpr size_t kMostSubjectBytes = 250;
+  // An end must not hide a beginning.
+  const auto first = std::ranges::min_element(
+      notice.troubles, {}, [](const auto& each) { return each.second.level.empty(); });
+  const size_t others = notice.troubles.size() - 1;
+  const std::string subject = absl::StrCat("[openefs ", notice.cluster, "] ", first->second.title);
+  return ToValidUtf8(EscapeUnprintable(subject), kMostSubjectBytes) +
+         (others == 0 ? "" : absl::StrCat(" (and ", others, " more)"));
+}
+
+std::string TextOfNotice(const Notice& notice) {
+  std::string text;
+  for (const auto& [topic, trouble] : notice.troubles) {
+    absl::StrAppend(&text, EscapeUnprintable(trouble.title), "\n");
+    for (const std::string& line : trouble.details)
+      absl::StrAppend(&text, "  ", EscapeUnprintable(line), "\n");
+    text += "\n";
+  }
+  return absl::StrCat(text, "Cluster ", EscapeUnprintable(notice.cluster), ", as seen from ",
+                      EscapeUnprintable(notice.sender), " at ",
+                      absl::FormatTime("%F %T UTC", notice.time, absl::UTCTimeZone()), ".\n");
+}
+
+// RFC 2047. Text that looks like an encoded word is encoded too, or a reader would decode it.
+std::string AsMailHeaderText(std::string_view text) {
+  constexpr size_t kBytesPerWord = 39;  // a line has at most 76 characters
+  if (std::ranges::all_of(text, absl::ascii_isprint) && text.find("=?") == std::string_view::npos)
+    return std::string(text);
+  std::vector<std::string> words;
+  while (!text.empty()) {
+    const std::string piece = ToValidUtf8(text, kBytesPerWord);
+    words.push_back("=?UTF-8?B?" + absl::Base64Escape(piece) + "?=");
+    text.remove_prefix(piece.size());
+  }
+  return absl::StrJoin(words, "\r\n ");
+}
+
+}  // namespace
+
+std::string NoticeAsMail(const Notice& notice, const pb::NoticeSettings::Mail& mail) {
+  constexpr int kBase64LineBytes = 76;
+  const std::string body =
+      absl::Base64Escape(absl::StrReplaceAll(TextOfNotice(notice), {{"\n", "\r\n"}}));
+  const std::vector<std::string> lines = {
+      "Date: " + absl::FormatTime("%a, %d %b %Y %T +0000", notice.time, absl::UTCTimeZone()),
+      "From: openefs <" + mail.from() + ">",
+      "To: " + absl::StrJoin(mail.to(), ",\r\n "),
+      "Subject: " + AsMailHeaderText(SubjectOfNotice(notice)),
+      "Message-ID: <" + notice.id + "@" + mail.from().substr(mail.from().find('@') + 1) + ">",
+      "Auto-Submitted: auto-generated",
+      "MIME-Version: 1.0",
+      "Content-Type: text/plain; charset=utf-8",
+      "Content-Transfer-Encoding: base64",
+      "",
+      absl::StrJoin(absl::StrSplit(body, absl::ByLength(kBase64LineBytes)), "\r\n")};
+  return absl::StrJoin(lines, "\r\n") + "\r\n";
+}
+
+std::string NoticeAsJson(const Notice& notice) {
+  boost::json::array events;
+  for (const auto& [topic, trouble] : notice.troubles) {
+    events.push_back({{"topic", topic},
+                      {"resolved", trouble.level.empty()},
+                      {"title", EscapeUnprintable(trouble.title)}});
+  }
+  return boost::json::serialize(
+      boost::json::object{{"cluster", EscapeUnprintable(notice.cluster)},
+                          {"time", absl::FormatTime("%FT%TZ", notice.time, absl::UTCTimeZone())},
+                          {"subject", SubjectOfNotice(notice)},
+                          {"text", TextOfNotice(notice)},
+                          {"events", events}});
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,56 @@
+#include "control/file_systems/metering/tree_usage.h"
+
+#include <catch2/catch.hpp>
+
+#include "control/core/records/meters.h"
+#include "tests/control/support/groups.h"
+
+namespace openefs::control {
+namespace {
+
+using namespace metadata::testing;
+
+pb::Operation Make(pb::FileType type, const std::string& name) {
+  pb::Operation make;
+  make.mutable_create()->set_type(type);
+  make.mutable_create()->set_name(name);
+  return make;
+}
+
+}  // namespace
+
+TEST_CASE("a tree is measured page by page, and a file with two names counts once") {
+  Groups groups;
+  const auto run = [&](std::vector<pb::Operation> operations) {
+    REQUIRE(groups.namespaces.Run(std::move(operations)).error() == pb::FS_OK);
+  };
+  const auto measure = [&](const char* path, bool stop = false) {
+    return MeasureTree(groups, kFs, path, [&] { return stop; });
+  };
+  run({PutRoot(), Make(pb::DIRECTORY, "wide")});
+  for (int i = 0; i < 1'100; ++i) {
+    run({PutRoot(), Lookup("wide"), Make(pb::DIRECTORY, std::to_string(i)), Make(pb::FIFO, "f")});
+  }
+  pb::Operation save;
+  save.mutable_save_file();
+  pb::Operation link;
+  link.mutable_link()->set_new_name("second");
+  run({PutRoot(), Make(pb::FIFO, "first"), save, PutRoot(), Lookup("wide"), link});
+
+  CHECK(measure("/")->DebugString() == ReadMeters(groups, {kFs}).at(kFs).usage().DebugString());
+  CHECK(measure("wide/")->inodes() == 2'202);
+  CHECK(measure("/wide/./7/f")->inodes() == 1);
+  CHECK(absl::IsNotFound(measure("/none/below").status()));
+  CHECK(absl::IsInvalidArgument(measure("/wide/..").status()));
+  CHECK(absl::IsCancelled(measure("/", true).status()));
+
+  run({PutRoot(), Lookup("wide"), Lookup("1099"), Make(pb::FIFO, "g")});
+  const TreeUsage wide = MeasureChildren(groups, kFs, "wide", 2, [] { return false; }).value();
+  CHECK(wide.children == 1'101);
+  REQUIRE(wide.largest_children.size() == 2);
+  CHECK(wide.largest_children[0].name == "1099");
+  CHECK(wide.largest_children[0].usage.inodes() == 3);
+  CHECK(wide.largest_children[1].name == "0");
+}
+
+}  // namespace openefs::control
