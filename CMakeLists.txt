@@ -23,6 +23,7 @@ openefs_library(server DEPS openefs_metadata_client openefs_datastore ${OPENEFS_
 openefs_library(control DEPS openefs_metadata_client openefs_datastore ${OPENEFS_CONTROL_DEPS})
 target_link_libraries(openefs_control PRIVATE Boost::url)
 include(Console)
+openefs_library(host HEADERS_OF control DEPS openefs_metadata openefs_server openefs_control CLI11::CLI11)
 add_subdirectory(csi)
 add_subdirectory(cli)
 include(Pgo)

@@ -10,10 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "bench/generator/report.h"
 #include "bench/generator/runner.h"
-#include "cli/daemon/shutdown.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/limits.h"
+#include "host/roles/shutdown.h"
 
 namespace openefs::cli {
 namespace {

@@ -8,14 +8,14 @@
 
 #include "absl/strings/match.h"
 #include "cli/build_stamp.h"
-#include "cli/connection/command_audit.h"
-#include "cli/daemon/shutdown.h"
 #include "cli/input/command.h"
 #include "cli/input/examples.h"
 #include "cli/input/suggestion.h"
 #include "common/text.h"
 #include "common/this_build.h"
 #include "control/cluster/enrolment/join_token.h"
+#include "host/connection/command_audit.h"
+#include "host/roles/shutdown.h"
 #include "metadata/rules.h"
 
 namespace {

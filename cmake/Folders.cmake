@@ -1,8 +1,8 @@
-# openefs_library(name [FOLDERS ...] DEPS ...): one static library from every source below the folders that no earlier
-# library has. Without FOLDERS the name is the folder.
+# openefs_library(name [FOLDERS ...] [HEADERS_OF library] DEPS ...): one static library from every source below the folders
+# that no earlier library has. Without FOLDERS the name is the folder. HEADERS_OF shares another library's precompiled headers.
 # A new file is picked up by itself; CONFIGURE_DEPENDS makes the next build look again.
 function(openefs_library name)
-  cmake_parse_arguments(ARG "" "" "FOLDERS;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "" "HEADERS_OF" "FOLDERS;DEPS" ${ARGN})
   if(NOT ARG_FOLDERS)
     set(ARG_FOLDERS ${name})
   endif()
@@ -14,7 +14,11 @@ function(openefs_library name)
     add_library(openefs_${name} STATIC ${sources})
     set(scope PUBLIC)
     target_compile_options(openefs_${name} PRIVATE ${OPENEFS_WARNINGS})
-    openefs_precompile(openefs_${name} ${OPENEFS_HEADERS_${name}})
+    if(NOT ARG_HEADERS_OF)
+      openefs_precompile(openefs_${name} ${OPENEFS_HEADERS_${name}})
+    elseif(OPENEFS_PRECOMPILE)
+      target_precompile_headers(openefs_${name} REUSE_FROM openefs_${ARG_HEADERS_OF})
+    endif()
     openefs_unity(openefs_${name} ${OPENEFS_BATCH_BYTES})
   else()
     add_library(openefs_${name} INTERFACE)

@@ -4,8 +4,6 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
-#include "cli/connection/cluster_connection.h"
-#include "cli/connection/find_root_key.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/report.h"
@@ -13,6 +11,8 @@
 #include "common/text.h"
 #include "common/text_file.h"
 #include "control/cluster/keys/access_key_admin.h"
+#include "host/connection/cluster_connection.h"
+#include "host/connection/find_root_key.h"
 
 namespace openefs::cli {
 namespace {

@@ -2,10 +2,10 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "control/cluster/keys/access_key_admin.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/notice.h"
 #include "control/core/records/typed_records.h"

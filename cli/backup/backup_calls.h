@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "cli/connection/efs_command.h"
+#include "cli/input/efs_command.h"
 
 namespace openefs::cli {
 

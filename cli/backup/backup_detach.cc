@@ -3,13 +3,13 @@
 #include <memory>
 #include <string>
 
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/return_if_error.h"
 #include "control/backup/engine/store_admin.h"
 #include "control/backup/service/import.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

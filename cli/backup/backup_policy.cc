@@ -4,8 +4,8 @@
 #include <string>
 
 #include "cli/backup/backup_calls.h"
-#include "cli/connection/download_notice.h"
 #include "cli/input/command.h"
+#include "cli/output/download_notice.h"
 #include "cli/output/safe_printf.h"
 #include "control/backup/service/plans.h"
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "cli/backup/backup_calls.h"
-#include "cli/connection/access_notice.h"
 #include "cli/input/command.h"
+#include "cli/output/access_notice.h"
 #include "cli/output/safe_printf.h"
 #include "common/return_if_error.h"
 #include "metadata/client/source_ports.h"

@@ -3,11 +3,11 @@
 #include <memory>
 #include <string>
 
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/table.h"
 #include "control/backup/engine/stores.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

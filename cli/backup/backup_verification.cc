@@ -4,7 +4,6 @@
 #include <set>
 #include <string>
 
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
@@ -13,6 +12,7 @@
 #include "control/backup/service/verification.h"
 #include "control/core/records/typed_records.h"
 #include "control/health/status/phrases.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

@@ -11,7 +11,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "cli/backup/backup_calls.h"
-#include "cli/connection/find_root_key.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
@@ -21,6 +20,7 @@
 #include "control/backup/engine/point_rows.h"
 #include "control/backup/service/recovery_points.h"
 #include "control/health/status/phrases.h"
+#include "host/connection/find_root_key.h"
 
 namespace openefs::cli {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "cli/backup/store_options.h"
-#include "cli/connection/efs_command.h"
+#include "cli/input/efs_command.h"
 #include "control/backup/engine/file_lister.h"
 
 namespace openefs::cli {

@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "cli/connection/find_root_key.h"
 #include "common/assign_or_return.h"
 #include "control/core/records/system_client.h"
+#include "host/connection/find_root_key.h"
 #include "metadata/rules.h"
 
 namespace openefs::cli {

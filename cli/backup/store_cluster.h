@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "cli/connection/cluster_connection.h"
 #include "common/crypto/root_key.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 

@@ -3,7 +3,7 @@
 
 #include "absl/status/status.h"
 #include "cli/backup/store_options.h"
-#include "cli/connection/cluster_connection.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 

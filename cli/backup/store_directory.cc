@@ -9,12 +9,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cli/connection/cluster_connection.h"
-#include "cli/host/drop_in.h"
-#include "cli/host/file_owners.h"
-#include "cli/host/host_roles.h"
-#include "cli/host/start_roles.h"
-#include "cli/host/units.h"
 #include "cli/output/notice.h"
 #include "common/assign_or_return.h"
 #include "common/disk/physical_disks.h"
@@ -23,6 +17,12 @@
 #include "common/return_if_error.h"
 #include "control/backup/engine/stores.h"
 #include "control/web/object_store/descriptor.h"
+#include "host/connection/cluster_connection.h"
+#include "host/setup/drop_in.h"
+#include "host/setup/file_owners.h"
+#include "host/setup/host_roles.h"
+#include "host/setup/start_roles.h"
+#include "host/setup/units.h"
 
 namespace openefs::cli {
 namespace {

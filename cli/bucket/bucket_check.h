@@ -4,8 +4,8 @@
 #include <set>
 
 #include "absl/status/statusor.h"
-#include "cli/connection/cluster_connection.h"
 #include "common/ids.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 

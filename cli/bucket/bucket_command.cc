@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "cli/connection/find_root_key.h"
-#include "cli/connection/remote_blobs.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
+#include "host/connection/find_root_key.h"
+#include "host/connection/remote_blobs.h"
 #include "metadata/secrets/bucket_record.h"
 
 namespace openefs::cli {

@@ -6,10 +6,10 @@
 
 #include "absl/status/statusor.h"
 #include "cli/backup/store_options.h"
-#include "cli/connection/cluster_connection.h"
 #include "control/core/scheduler/job.h"
 #include "control/file_systems/bucket/bucket.h"
 #include "control/file_systems/bucket/bucket_admin.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "cli/bucket/bucket_command.h"
-#include "cli/connection/find_root_key.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/notice.h"
@@ -15,6 +14,7 @@
 #include "common/return_if_error.h"
 #include "control/backup/engine/stores.h"
 #include "control/file_systems/bucket/bucket_admin.h"
+#include "host/connection/find_root_key.h"
 #include "metadata/rules.h"
 
 namespace openefs::cli {

@@ -3,11 +3,11 @@
 #include <cstdio>
 #include <memory>
 #include <string>
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/input/utf8_option.h"
 #include "cli/output/report.h"
 #include "control/cluster/groups/draining.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

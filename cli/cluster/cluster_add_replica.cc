@@ -4,10 +4,10 @@
 #include <memory>
 #include <string>
 
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/input/utf8_option.h"
 #include "cli/output/report.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

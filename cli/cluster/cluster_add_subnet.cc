@@ -5,13 +5,13 @@
 #include <vector>
 
 #include "cli/cluster/zone_range_change.h"
-#include "cli/connection/cluster_connection.h"
-#include "cli/host/floating_addresses.h"
 #include "cli/input/command.h"
 #include "cli/input/zone_ranges.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/return_if_error.h"
+#include "host/connection/cluster_connection.h"
+#include "host/setup/floating_addresses.h"
 
 namespace openefs::cli {
 namespace {

@@ -4,11 +4,11 @@
 #include <memory>
 
 #include "absl/strings/str_format.h"
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/input/confirm.h"
 #include "cli/output/report.h"
 #include "control/cluster/repair/deletion_guard.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

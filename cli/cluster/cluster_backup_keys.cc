@@ -13,8 +13,6 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "cli/connection/cluster_connection.h"
-#include "cli/connection/find_root_key.h"
 #include "cli/input/command.h"
 #include "cli/input/passphrase.h"
 #include "cli/output/report.h"
@@ -24,6 +22,8 @@
 #include "common/text_file.h"
 #include "control/cluster/keys/root_key_state.h"
 #include "control/core/records/system_client.h"
+#include "host/connection/cluster_connection.h"
+#include "host/connection/find_root_key.h"
 
 namespace openefs::cli {
 namespace {

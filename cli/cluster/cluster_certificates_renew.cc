@@ -6,14 +6,14 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "cli/connection/role_certificate.h"
-#include "cli/connection/role_security.h"
-#include "cli/daemon/role_process.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/calls/grpc_status.h"
 #include "control/cluster/enrolment/renewal.h"
+#include "host/connection/role_certificate.h"
+#include "host/connection/role_security.h"
+#include "host/roles/role_process.h"
 
 namespace openefs::cli {
 namespace {

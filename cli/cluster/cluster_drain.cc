@@ -4,11 +4,11 @@
 #include <memory>
 
 #include "cli/cluster/place_progress.h"
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "control/cluster/membership/data_node_admin.h"
 #include "control/cluster/placement/fragment_places.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

@@ -3,12 +3,12 @@
 #include <cstdio>
 #include <memory>
 
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/config/role_config.h"
 #include "control/file_systems/provisioning/bootstrap.h"
 #include "control/web/outside_kms/outside_kms.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

@@ -12,13 +12,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/cluster/place_progress.h"
-#include "cli/connection/cluster_connection.h"
-#include "cli/connection/remote_blobs.h"
-#include "cli/host/drop_in.h"
-#include "cli/host/host_options.h"
-#include "cli/host/host_roles.h"
-#include "cli/host/start_roles.h"
-#include "cli/host/units.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
@@ -33,6 +26,13 @@
 #include "control/cluster/repair/loss_scan.h"
 #include "control/core/records/maintenance_record.h"
 #include "control/core/records/system_client.h"
+#include "host/connection/cluster_connection.h"
+#include "host/connection/remote_blobs.h"
+#include "host/setup/drop_in.h"
+#include "host/setup/host_options.h"
+#include "host/setup/host_roles.h"
+#include "host/setup/start_roles.h"
+#include "host/setup/units.h"
 #include "metadata/client/refusal.h"
 
 namespace openefs::cli {

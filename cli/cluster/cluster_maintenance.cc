@@ -11,8 +11,6 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
-#include "cli/connection/cluster_connection.h"
-#include "cli/connection/remote_blobs.h"
 #include "cli/input/command.h"
 #include "cli/input/minutes.h"
 #include "cli/input/not_empty.h"
@@ -26,6 +24,8 @@
 #include "common/text.h"
 #include "control/health/maintenance/maintenance_admin.h"
 #include "control/health/status/phrases.h"
+#include "host/connection/cluster_connection.h"
+#include "host/connection/remote_blobs.h"
 
 namespace openefs::cli {
 namespace {

@@ -6,12 +6,12 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/shards.h"
 #include "control/cluster/groups/migration.h"
+#include "host/connection/cluster_connection.h"
 #include "metadata/client/legacy_paths.h"
 
 namespace openefs::cli {

@@ -8,12 +8,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cli/connection/cluster_connection.h"
-#include "cli/host/drop_in.h"
-#include "cli/host/host_mirror.h"
-#include "cli/host/root_key_file.h"
-#include "cli/host/start_roles.h"
-#include "cli/host/units.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
@@ -27,6 +21,12 @@
 #include "common/paths.h"
 #include "common/return_if_error.h"
 #include "common/text_file.h"
+#include "host/connection/cluster_connection.h"
+#include "host/setup/drop_in.h"
+#include "host/setup/host_mirror.h"
+#include "host/setup/root_key_file.h"
+#include "host/setup/start_roles.h"
+#include "host/setup/units.h"
 
 namespace openefs::cli {
 namespace {

@@ -4,12 +4,12 @@
 #include <memory>
 
 #include "cli/cluster/lost_blobs.h"
-#include "cli/connection/cluster_connection.h"
-#include "cli/connection/remote_blobs.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "control/cluster/membership/data_node_admin.h"
 #include "control/cluster/repair/loss_scan.h"
+#include "host/connection/cluster_connection.h"
+#include "host/connection/remote_blobs.h"
 
 namespace openefs::cli {
 namespace {

@@ -6,12 +6,12 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "control/cluster/groups/draining.h"
 #include "control/cluster/membership/metadata_places.h"
 #include "control/core/records/maintenance_record.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

@@ -9,8 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "cli/cluster/lost_blobs.h"
 #include "cli/cluster/place_progress.h"
-#include "cli/connection/cluster_connection.h"
-#include "cli/connection/remote_blobs.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/return_if_error.h"
@@ -20,6 +18,8 @@
 #include "control/cluster/repair/loss_scan.h"
 #include "control/core/records/maintenance_record.h"
 #include "control/core/records/system_client.h"
+#include "host/connection/cluster_connection.h"
+#include "host/connection/remote_blobs.h"
 
 namespace openefs::cli {
 namespace {

@@ -12,7 +12,6 @@
 #include "cli/cluster/host_survey.h"
 #include "cli/cluster/issue_token.h"
 #include "cli/cluster/lost_blobs.h"
-#include "cli/connection/remote_blobs.h"
 #include "cli/input/command.h"
 #include "cli/input/confirm.h"
 #include "cli/output/report.h"
@@ -27,6 +26,7 @@
 #include "control/cluster/nodes/port_probe.h"
 #include "control/cluster/placement/fragment_places.h"
 #include "control/cluster/repair/loss_scan.h"
+#include "host/connection/remote_blobs.h"
 
 namespace openefs::cli {
 namespace {

@@ -5,11 +5,11 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/input/utf8_option.h"
 #include "cli/output/report.h"
 #include "control/cluster/membership/metadata_places.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "cli/host/root_key_file.h"
 #include "cli/input/command.h"
 #include "cli/input/passphrase.h"
 #include "cli/output/report.h"
@@ -15,6 +14,7 @@
 #include "common/crypto/passphrase.h"
 #include "common/crypto/root_key.h"
 #include "common/text_file.h"
+#include "host/setup/root_key_file.h"
 
 namespace openefs::cli {
 namespace {

@@ -4,11 +4,11 @@
 #include <memory>
 
 #include "absl/strings/str_format.h"
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/assign_or_return.h"
 #include "control/core/scheduler/stopped_jobs.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

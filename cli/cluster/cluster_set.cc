@@ -8,7 +8,6 @@
 
 #include "absl/strings/numbers.h"
 #include "cli/cluster/client_networks.h"
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/input/minutes.h"
 #include "cli/output/report.h"
@@ -20,6 +19,7 @@
 #include "control/core/records/typed_records.h"
 #include "control/core/resources/client_networks.h"
 #include "control/file_systems/provisioning/host_access.h"
+#include "host/connection/cluster_connection.h"
 #include "metadata/client/client_networks.h"
 #include "metadata/rules.h"
 

@@ -11,13 +11,13 @@
 #include <thread>
 
 #include "cli/cluster/status_text.h"
-#include "cli/connection/cluster_connection.h"
-#include "cli/connection/remote_blobs.h"
-#include "cli/host/own_host.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/text.h"
 #include "control/health/status/observer.h"
+#include "host/connection/cluster_connection.h"
+#include "host/connection/remote_blobs.h"
+#include "host/setup/own_host.h"
 
 namespace openefs::cli {
 namespace {

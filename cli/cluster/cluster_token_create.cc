@@ -6,13 +6,13 @@
 #include <vector>
 
 #include "cli/cluster/issue_token.h"
-#include "cli/connection/cluster_connection.h"
-#include "cli/host/host_options.h"
 #include "cli/input/command.h"
 #include "cli/input/minutes.h"
 #include "cli/output/notice.h"
 #include "cli/output/report.h"
 #include "control/cluster/enrolment/join_tokens.h"
+#include "host/connection/cluster_connection.h"
+#include "host/setup/host_options.h"
 
 namespace openefs::cli {
 namespace {

@@ -5,11 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/table.h"
 #include "control/cluster/enrolment/join_tokens.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

@@ -3,10 +3,10 @@
 #include <memory>
 #include <string>
 
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "control/cluster/enrolment/join_tokens.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

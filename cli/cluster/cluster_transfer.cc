@@ -3,9 +3,9 @@
 #include <cstdio>
 #include <memory>
 
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

@@ -4,11 +4,11 @@
 #include <cstdio>
 #include <memory>
 
-#include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "control/cluster/membership/data_node_admin.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 namespace {

@@ -3,10 +3,6 @@
 #include <cstdio>
 
 #include "cli/cluster/client_networks.h"
-#include "cli/connection/cluster_connection.h"
-#include "cli/host/addresses.h"
-#include "cli/host/probe.h"
-#include "cli/output/mount_line.h"
 #include "cli/output/notice.h"
 #include "common/assign_or_return.h"
 #include "common/clock.h"
@@ -15,6 +11,10 @@
 #include "control/cluster/placement/placement_view.h"
 #include "control/core/records/system_client.h"
 #include "control/file_systems/provisioning/first_file_system.h"
+#include "host/connection/cluster_connection.h"
+#include "host/connection/mount_line.h"
+#include "host/setup/addresses.h"
+#include "host/setup/probe.h"
 
 namespace openefs::cli {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "cli/host/host_roles.h"
+#include "host/setup/host_roles.h"
 
 namespace openefs::cli {
 

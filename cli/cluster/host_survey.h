@@ -3,8 +3,8 @@
 #pragma once
 
 #include "absl/status/statusor.h"
-#include "cli/connection/cluster_connection.h"
 #include "control/cluster/membership/host_inventory.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 

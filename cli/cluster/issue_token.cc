@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "cli/connection/find_root_key.h"
 #include "cli/input/passphrase.h"
 #include "common/assign_or_return.h"
 #include "common/calls/revocation_list.h"
 #include "common/config/role_config.h"
 #include "common/files.h"
 #include "control/cluster/enrolment/revocation.h"
+#include "host/connection/find_root_key.h"
 
 namespace openefs::cli {
 

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "cli/connection/cluster_connection.h"
 #include "control/cluster/enrolment/join_tokens.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 

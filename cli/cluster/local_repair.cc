@@ -11,10 +11,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cli/host/data_directories.h"
 #include "cli/input/confirm.h"
 #include "cli/output/safe_printf.h"
 #include "common/return_if_error.h"
+#include "host/setup/data_directories.h"
 #include "metadata/service/node_repair.h"
 
 namespace openefs::cli {

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "cli/host/host_roles.h"
+#include "host/setup/host_roles.h"
 
 namespace openefs::cli {
 

@@ -5,12 +5,12 @@
 #include <filesystem>
 #include <system_error>
 
-#include "cli/connection/cluster_connection.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/cluster/membership/data_node_admin.h"
 #include "control/cluster/placement/fragment_places.h"
 #include "control/core/records/system_client.h"
+#include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "cli/host/host_roles.h"
+#include "host/setup/host_roles.h"
 
 namespace openefs::cli {
 

@@ -8,14 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cli/connection/bucket_blobs.h"
-#include "cli/connection/remote_blobs.h"
-#include "cli/daemon/api_role.h"
-#include "cli/daemon/readiness_checks.h"
-#include "cli/daemon/role_process.h"
-#include "cli/host/node_location.h"
 #include "cli/input/command.h"
-#include "cli/output/mount_line.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/host_port.h"
@@ -29,6 +22,13 @@
 #include "control/health/status/health_metrics.h"
 #include "control/role/control_role.h"
 #include "control/web/outside_kms/outside_kms.h"
+#include "host/connection/bucket_blobs.h"
+#include "host/connection/mount_line.h"
+#include "host/connection/remote_blobs.h"
+#include "host/roles/api_role.h"
+#include "host/roles/readiness_checks.h"
+#include "host/roles/role_process.h"
+#include "host/setup/node_location.h"
 
 namespace openefs::cli {
 namespace {

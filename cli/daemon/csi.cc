@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "absl/strings/strip.h"
-#include "cli/daemon/shutdown.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/assign_or_return.h"
@@ -18,6 +17,7 @@
 #include "control/file_systems/replication/credential_variables.h"
 #include "csi/controller/controller.h"
 #include "csi/node/node.h"
+#include "host/roles/shutdown.h"
 
 namespace openefs::cli {
 namespace {

@@ -7,17 +7,17 @@
 #include <optional>
 #include <utility>
 
-#include "cli/daemon/ballast.h"
-#include "cli/daemon/data_node_agent.h"
-#include "cli/daemon/mount_watch.h"
-#include "cli/daemon/role_process.h"
-#include "cli/host/node_location.h"
 #include "cli/input/command.h"
 #include "common/calls/channel.h"
 #include "common/config/storage_classes.h"
 #include "common/disk/read_depth.h"
 #include "common/host_port.h"
 #include "datastore/node/data_node.h"
+#include "host/roles/ballast.h"
+#include "host/roles/data_node_agent.h"
+#include "host/roles/mount_watch.h"
+#include "host/roles/role_process.h"
+#include "host/setup/node_location.h"
 
 namespace openefs::cli {
 namespace {

@@ -8,12 +8,12 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
-#include "cli/daemon/embedded_cluster.h"
-#include "cli/daemon/free_port.h"
-#include "cli/daemon/shutdown.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/ip_range.h"
+#include "host/roles/embedded_cluster.h"
+#include "host/roles/free_port.h"
+#include "host/roles/shutdown.h"
 
 namespace openefs::cli {
 namespace {

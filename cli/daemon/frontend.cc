@@ -6,13 +6,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cli/connection/bucket_blobs.h"
-#include "cli/connection/remote_blobs.h"
-#include "cli/daemon/front_end_patience.h"
-#include "cli/daemon/readiness_checks.h"
-#include "cli/daemon/role_process.h"
-#include "cli/daemon/shutdown.h"
-#include "cli/host/node_location.h"
 #include "cli/input/command.h"
 #include "common/clock.h"
 #include "common/ip_range.h"
@@ -20,6 +13,13 @@
 #include "common/resource_limits.h"
 #include "control/web/outside_kms/outside_kms.h"
 #include "datastore/client/blob_cache.h"
+#include "host/connection/bucket_blobs.h"
+#include "host/connection/remote_blobs.h"
+#include "host/roles/front_end_patience.h"
+#include "host/roles/readiness_checks.h"
+#include "host/roles/role_process.h"
+#include "host/roles/shutdown.h"
+#include "host/setup/node_location.h"
 #include "server/front_end.h"
 
 namespace openefs::cli {

@@ -4,12 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "cli/daemon/ballast.h"
-#include "cli/daemon/readiness_checks.h"
-#include "cli/daemon/role_process.h"
-#include "cli/daemon/shutdown.h"
-#include "cli/host/data_directories.h"
-#include "cli/host/node_location.h"
 #include "cli/input/command.h"
 #include "common/calls/channel.h"
 #include "common/clock.h"
@@ -19,6 +13,12 @@
 #include "control/cluster/keys/vault_service.h"
 #include "control/cluster/membership/own_replica.h"
 #include "control/file_systems/audit/pending_events.h"
+#include "host/roles/ballast.h"
+#include "host/roles/readiness_checks.h"
+#include "host/roles/role_process.h"
+#include "host/roles/shutdown.h"
+#include "host/setup/data_directories.h"
+#include "host/setup/node_location.h"
 #include "metadata/client/cluster_watcher.h"
 #include "metadata/service/link_monitor.h"
 #include "metadata/service/metadata_service.h"

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "cli/connection/efs_command.h"
+#include "cli/input/efs_command.h"
 #include "cli/input/network_option.h"
 #include "common/assign_or_return.h"
 

@@ -4,8 +4,8 @@
 #include <CLI/CLI.hpp>
 #include <string>
 
-#include "cli/connection/efs_calls.h"
 #include "control/core/resources/restrictions.h"
+#include "host/connection/efs_calls.h"
 
 namespace openefs::cli {
 

@@ -4,9 +4,9 @@
 #include <memory>
 #include <string>
 
-#include "cli/connection/efs_command.h"
 #include "cli/fs/fs_settings.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 
 namespace openefs::cli {
 namespace {

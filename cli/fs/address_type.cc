@@ -3,7 +3,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "cli/connection/efs_command.h"
+#include "cli/input/efs_command.h"
 #include "control/core/resources/network.h"
 
 namespace openefs::cli {

@@ -6,7 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "cli/connection/efs_command.h"
+#include "cli/input/efs_command.h"
 #include "cli/output/notice.h"
 #include "common/clock.h"
 

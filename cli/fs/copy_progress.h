@@ -4,7 +4,7 @@
 #include <boost/json/object.hpp>
 #include <string>
 
-#include "cli/connection/efs_calls.h"
+#include "host/connection/efs_calls.h"
 
 namespace openefs::cli {
 

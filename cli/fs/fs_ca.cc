@@ -3,10 +3,10 @@
 #include <cstdio>
 #include <memory>
 
-#include "cli/connection/cluster_connection.h"
-#include "cli/connection/find_root_key.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
+#include "host/connection/cluster_connection.h"
+#include "host/connection/find_root_key.h"
 #include "metadata/secrets/cluster_authority.h"
 
 namespace openefs::cli {

@@ -5,10 +5,10 @@
 #include <cstdio>
 #include <memory>
 
-#include "cli/connection/efs_command.h"
 #include "cli/fs/meter_text.h"
 #include "cli/input/command.h"
 #include "cli/input/confirm.h"
+#include "cli/input/efs_command.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"

@@ -4,16 +4,16 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "cli/connection/efs_command.h"
-#include "cli/daemon/shutdown.h"
 #include "cli/fs/meter_text.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
 #include "common/metering/storage.h"
 #include "common/text.h"
 #include "control/api/openefs/storage_classes.h"
 #include "control/file_systems/metering/tree_usage.h"
+#include "host/roles/shutdown.h"
 
 namespace openefs::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 #include "cli/legacy/file_systems.h"
 #include "cli/output/table.h"
 #include "common/volume_tags.h"

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "cli/connection/efs_calls.h"
+#include "host/connection/efs_calls.h"
 
 namespace openefs::cli {
 

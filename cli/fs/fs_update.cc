@@ -4,20 +4,20 @@
 #include <memory>
 #include <optional>
 
-#include "cli/connection/download_notice.h"
-#include "cli/connection/efs_command.h"
-#include "cli/connection/find_kms.h"
-#include "cli/connection/find_root_key.h"
 #include "cli/fs/access_options.h"
 #include "cli/fs/fs_settings.h"
 #include "cli/input/command.h"
 #include "cli/input/confirm.h"
+#include "cli/input/efs_command.h"
+#include "cli/output/download_notice.h"
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "common/volume_tags.h"
 #include "control/cluster/keys/change_data_key.h"
+#include "host/connection/find_kms.h"
+#include "host/connection/find_root_key.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {

@@ -8,9 +8,9 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/civil_time.h"
-#include "cli/connection/efs_command.h"
 #include "cli/fs/meter_text.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 #include "cli/output/table.h"
 #include "control/file_systems/metering/usage_report.h"
 

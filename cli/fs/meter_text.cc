@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "cli/connection/efs_command.h"
+#include "cli/input/efs_command.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
 #include "control/health/status/phrases.h"

@@ -3,9 +3,9 @@
 #include <memory>
 
 #include "absl/strings/str_join.h"
-#include "cli/connection/efs_command.h"
 #include "cli/fs/address_type.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 #include "cli/output/table.h"
 
 namespace openefs::cli {

@@ -10,11 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
-#include "cli/connection/efs_command.h"
 #include "cli/fs/address_type.h"
-#include "cli/host/floating_addresses.h"
+#include "cli/input/efs_command.h"
 #include "cli/input/not_empty.h"
-#include "cli/output/mount_line.h"
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
@@ -22,6 +20,8 @@
 #include "common/return_if_error.h"
 #include "control/core/resources/mount_target_moves.h"
 #include "control/health/status/front_end_list.h"
+#include "host/connection/mount_line.h"
+#include "host/setup/floating_addresses.h"
 
 namespace openefs::cli {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/connection/efs_calls.h"
+#include "host/connection/efs_calls.h"
 
 namespace openefs::cli {
 

@@ -9,12 +9,12 @@
 #include <string>
 
 #include "absl/strings/str_format.h"
-#include "cli/connection/efs_command.h"
-#include "cli/daemon/shutdown.h"
 #include "cli/fs/meter_text.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 #include "cli/output/table.h"
 #include "control/file_systems/metering/top_activity.h"
+#include "host/roles/shutdown.h"
 
 namespace openefs::cli {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "cli/connection/efs_calls.h"
+#include "host/connection/efs_calls.h"
 
 namespace openefs::cli {
 

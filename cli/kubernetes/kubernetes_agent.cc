@@ -11,21 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/connection/metadata_members.h"
-#include "cli/connection/remote_blobs.h"
-#include "cli/connection/role_security.h"
-#include "cli/daemon/role_process.h"
-#include "cli/daemon/shutdown.h"
 #include "cli/input/command.h"
-#include "cli/kubernetes/cluster_record.h"
-#include "cli/kubernetes/driver_keys.h"
-#include "cli/kubernetes/key_copy.h"
-#include "cli/kubernetes/pod_backups.h"
-#include "cli/kubernetes/pod_bucket.h"
-#include "cli/kubernetes/pod_disks.h"
-#include "cli/kubernetes/pod_readiness.h"
-#include "cli/kubernetes/pod_roles.h"
-#include "cli/kubernetes/pod_values.h"
 #include "cli/output/report.h"
 #include "common/assign_or_return.h"
 #include "common/crypto/root_key.h"
@@ -43,6 +29,20 @@
 #include "control/file_systems/provisioning/first_file_system.h"
 #include "control/file_systems/provisioning/host_access.h"
 #include "control/health/status/observer.h"
+#include "host/connection/metadata_members.h"
+#include "host/connection/remote_blobs.h"
+#include "host/connection/role_security.h"
+#include "host/kubernetes/cluster_record.h"
+#include "host/kubernetes/driver_keys.h"
+#include "host/kubernetes/key_copy.h"
+#include "host/kubernetes/pod_backups.h"
+#include "host/kubernetes/pod_bucket.h"
+#include "host/kubernetes/pod_disks.h"
+#include "host/kubernetes/pod_readiness.h"
+#include "host/kubernetes/pod_roles.h"
+#include "host/kubernetes/pod_values.h"
+#include "host/roles/role_process.h"
+#include "host/roles/shutdown.h"
 
 namespace openefs::cli {
 namespace {

@@ -10,10 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/input/command.h"
-#include "cli/kubernetes/api_client.h"
 #include "cli/output/report.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
+#include "host/kubernetes/api_client.h"
 
 namespace openefs::cli {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/input/command.h"
-#include "cli/kubernetes/pod_roles.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/helm_release.h"
+#include "host/kubernetes/pod_roles.h"
 #include "metadata/mirror/node_files.h"
 
 namespace openefs::cli {

@@ -10,16 +10,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/input/command.h"
-#include "cli/kubernetes/block_volumes.h"
-#include "cli/kubernetes/pod_places.h"
-#include "cli/kubernetes/pod_roles.h"
-#include "cli/kubernetes/release_secrets.h"
-#include "cli/kubernetes/volume_class.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "common/tls/authority.h"
+#include "host/kubernetes/block_volumes.h"
+#include "host/kubernetes/pod_places.h"
+#include "host/kubernetes/pod_roles.h"
+#include "host/kubernetes/release_secrets.h"
+#include "host/kubernetes/volume_class.h"
 
 namespace openefs::cli {
 namespace {

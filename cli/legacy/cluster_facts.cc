@@ -7,11 +7,11 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/connection/metadata_members.h"
 #include "common/calls/channel.h"
 #include "control/cluster/nodes/metadata_nodes.h"
 #include "control/core/records/system_client.h"
 #include "control/file_systems/provisioning/bootstrap.h"
+#include "host/connection/metadata_members.h"
 
 namespace openefs::cli::legacy {
 namespace {

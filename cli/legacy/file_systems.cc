@@ -3,10 +3,10 @@
 #include <cstdio>
 #include <memory>
 
-#include "cli/connection/find_root_key.h"
 #include "cli/output/report.h"
 #include "control/core/records/system_client.h"
 #include "control/file_systems/provisioning/adopt_file_systems.h"
+#include "host/connection/find_root_key.h"
 #include "metadata/client/legacy_paths.h"
 #include "metadata/secrets/root_key_claim.h"
 

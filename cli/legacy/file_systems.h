@@ -5,7 +5,7 @@
 #include <functional>
 
 #include "absl/status/status.h"
-#include "cli/connection/efs_command.h"
+#include "cli/input/efs_command.h"
 
 namespace openefs::cli::legacy {
 

@@ -7,11 +7,11 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "cli/host/addresses.h"
 #include "cli/legacy/new_role.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/random.h"
+#include "host/setup/addresses.h"
 
 namespace openefs::cli::legacy {
 namespace {

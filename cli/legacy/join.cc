@@ -8,7 +8,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/host/addresses.h"
 #include "cli/legacy/cluster_facts.h"
 #include "cli/legacy/new_role.h"
 #include "cli/output/report.h"
@@ -17,6 +16,7 @@
 #include "common/host_port.h"
 #include "common/log.h"
 #include "control/cluster/enrolment/join_token.h"
+#include "host/setup/addresses.h"
 
 namespace openefs::cli::legacy {
 namespace {

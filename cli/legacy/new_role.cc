@@ -8,11 +8,11 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "cli/host/addresses.h"
 #include "common/config/print_role_config.h"
 #include "common/files.h"
 #include "common/host_port.h"
 #include "common/text.h"
+#include "host/setup/addresses.h"
 
 namespace openefs::cli::legacy {
 namespace {

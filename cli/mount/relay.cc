@@ -13,13 +13,13 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "cli/daemon/shutdown.h"
-#include "cli/host/units.h"
 #include "cli/input/command.h"
 #include "cli/mount/relay_socket.h"
 #include "cli/output/report.h"
 #include "common/assign_or_return.h"
 #include "common/log.h"
+#include "host/roles/shutdown.h"
+#include "host/setup/units.h"
 #include "server/relay/relay.h"
 
 namespace openefs::cli {

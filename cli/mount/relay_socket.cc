@@ -15,11 +15,11 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
-#include "cli/daemon/shutdown.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "common/text.h"
 #include "common/worker_pool.h"
+#include "host/roles/shutdown.h"
 
 namespace openefs::cli {
 namespace {

@@ -10,8 +10,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/connection/cluster_connection.h"
-#include "cli/connection/find_root_key.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
 #include "cli/input/utf8_option.h"
@@ -23,6 +21,8 @@
 #include "control/core/records/system_client.h"
 #include "control/health/notices/channels.h"
 #include "control/health/notices/settings.h"
+#include "host/connection/cluster_connection.h"
+#include "host/connection/find_root_key.h"
 #include "metadata/rules.h"
 
 namespace openefs::cli {

@@ -4,7 +4,7 @@
 #include <boost/json/array.hpp>
 #include <string>
 
-#include "cli/connection/efs_command.h"
+#include "cli/input/efs_command.h"
 
 namespace openefs::cli {
 

@@ -2,9 +2,8 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
-#include "cli/connection/efs_command.h"
-#include "cli/connection/find_root_key.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
@@ -12,6 +11,7 @@
 #include "control/core/records/typed_records.h"
 #include "control/file_systems/replication/credential_variables.h"
 #include "control/file_systems/replication/peers.h"
+#include "host/connection/find_root_key.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {

@@ -2,11 +2,11 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
-#include "cli/connection/access_notice.h"
-#include "cli/connection/download_notice.h"
-#include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 #include "cli/input/not_empty.h"
+#include "cli/output/access_notice.h"
+#include "cli/output/download_notice.h"
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "cli/replication/sync_progress.h"

@@ -5,9 +5,9 @@
 #include <memory>
 #include <thread>
 
-#include "cli/connection/access_notice.h"
-#include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
+#include "cli/output/access_notice.h"
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "common/return_if_error.h"

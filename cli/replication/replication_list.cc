@@ -2,8 +2,8 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
-#include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 #include "cli/output/table.h"
 #include "cli/replication/sync_progress.h"
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cli/connection/efs_command.h"
 #include "cli/fs/meter_text.h"
+#include "cli/input/efs_command.h"
 #include "common/text.h"
 #include "control/health/status/phrases.h"
 

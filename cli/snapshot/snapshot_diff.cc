@@ -3,8 +3,8 @@
 #include <memory>
 
 #include "absl/strings/escaping.h"
-#include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/safe_printf.h"
 

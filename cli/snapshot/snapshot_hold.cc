@@ -3,8 +3,8 @@
 #include <memory>
 #include <string>
 
-#include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "control/file_systems/snapshots/catalog.h"

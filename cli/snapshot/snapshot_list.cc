@@ -3,9 +3,9 @@
 #include <memory>
 
 #include "absl/time/time.h"
-#include "cli/connection/efs_command.h"
 #include "cli/fs/meter_text.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
 

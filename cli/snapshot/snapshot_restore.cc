@@ -4,8 +4,8 @@
 #include <memory>
 #include <thread>
 
-#include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
+#include "cli/input/efs_command.h"
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "common/clock.h"

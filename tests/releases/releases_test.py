@@ -28,7 +28,7 @@ from shared import FEATURE_VERSIONS, FIRST, FOURTH, HERE, SECOND, SOURCE, THIRD,
 
 OPENEFS = ""
 BRIDGE = "10.77.0.1"
-FOLDERS = ("cli", "common", "control", "csi", "datastore", "metadata", "replication", "server")
+FOLDERS = ("cli", "common", "control", "csi", "datastore", "host", "metadata", "replication", "server")
 
 
 class Release(unittest.TestCase):

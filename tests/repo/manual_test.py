@@ -14,7 +14,7 @@ import unittest
 THIS_FILE = pathlib.Path(__file__).resolve()
 ROOT = THIS_FILE.parents[2]
 DOCS = ROOT / "docs"
-FOLDERS = ".ci bench cli cmake common control csi datastore deploy docs metadata proto replication server tests".split()
+FOLDERS = ".ci bench cli cmake common control csi datastore deploy docs host metadata proto replication server tests".split()
 GENERATED = {"__pycache__", "node_modules"}
 FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.M | re.S)
 FLAG = re.compile(r"(?<![\w-])--[a-z][a-z0-9-]*")

@@ -12,9 +12,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kFolders[] = {"bench",  "cli",         "common",   "control",
-                                    "csi",    "datastore",   "metadata", "proto",
-                                    "server", "replication", "tests"};
+constexpr const char* kFolders[] = {"bench", "cli",       "common",      "control",
+                                    "csi",   "datastore", "host",        "metadata",
+                                    "proto", "server",    "replication", "tests"};
 
 std::string ReadFile(const fs::path& path) {
   std::ifstream in(path, std::ios::binary);
