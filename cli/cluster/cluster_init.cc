@@ -20,7 +20,6 @@
 #include "cli/input/command.h"
 #include "cli/input/utf8_option.h"
 #include "cli/input/zone_ranges.h"
-#include "cli/legacy/init.h"
 #include "cli/output/report.h"
 #include "common/assign_or_return.h"
 #include "common/crypto/root_key.h"
@@ -442,26 +441,11 @@ void AddClusterInitCommand(CLI::App& cluster, int* exit_code) {
   init->add_flag("--keep-root-key", options->keep_root_key,
                  "Use the existing root-key file in the configuration directory. With --hosts 1, "
                  "disks that hold its cluster are served again");
-  auto old = std::make_shared<legacy::InitOptions>();
-  init->add_option("--metadata", old->metadata,
-                   "Legacy form, WITHOUT ENCRYPTION, instead of --az: AZ=HOST[:PORT] of each first "
-                   "metadata node, this host's first. Writes one file and starts nothing")
-      ->check(CheckUtf8Option);
-  SelectLegacyFormBy(*init, "--metadata", {"--data-dir", "--lease-seconds"});
-  init->add_option("--output", old->output, "Configuration to write")
-      ->capture_default_str()
-      ->needs("--metadata");
-  init->callback([init, options, old, exit_code] {
-    if (old->metadata.empty()) {
-      if (init->count("--az") == 0) throw CLI::RequiredError("--az");
-      options->host.given_flags = GivenFlags(*init);
-      options->host.adopts = options->keep_root_key && options->hosts == 1;
-      *exit_code = RunClusterInit(*options);
-      return;
-    }
-    if (init->count("--data-dir") > 0) old->data_dir = options->host.data_dir;
-    old->lease_seconds = options->lease_seconds;
-    *exit_code = legacy::RunInit(*old);
+  init->get_option("--az")->required();
+  init->callback([init, options, exit_code] {
+    options->host.given_flags = GivenFlags(*init);
+    options->host.adopts = options->keep_root_key && options->hosts == 1;
+    *exit_code = RunClusterInit(*options);
   });
 }
 

@@ -21,7 +21,6 @@
 #include "cli/cluster/issue_token.h"
 #include "cli/cluster/second_disk.h"
 #include "cli/input/command.h"
-#include "cli/legacy/join.h"
 #include "cli/output/report.h"
 #include "common/calls/channel.h"
 #include "common/clock.h"
@@ -393,32 +392,10 @@ void AddClusterJoinCommand(CLI::App& cluster, int* exit_code) {
       "From `openefs cluster init` or `openefs cluster token create`. Default: read it "
       "from standard input, where `ps` does not show it");
   AddHostOptions(*join, &options->host);
-  auto old = std::make_shared<legacy::JoinOptions>();
-  join->add_option("--member", old->members,
-                   "Legacy form, for clusters WITHOUT ENCRYPTION: HOST[:PORT] of a metadata node. "
-                   "Name a role instead of a token. Writes one file and starts nothing")
-      ->needs("--address", "token");
-  SelectLegacyFormBy(*join, "--member", {"token", "--az", "--address", "--data-dir", "--nfs-port"});
-  join->add_option("--node-id", old->node_id,
-                   "An id that was never used. Default: the next free one")
-      ->needs("--member");
-  join->add_option("--cluster-id", old->cluster_id, "Refuse to join any other cluster")
-      ->needs("--member");
-  join->add_option("--output", old->output, "Configuration to write (/etc/openefs/ROLE.yaml)")
-      ->needs("--member");
-  join->callback([join, options, old, exit_code] {
-    if (old->members.empty()) {
-      if (join->count("--az") == 0) throw CLI::RequiredError("--az");
-      options->host.given_flags = GivenFlags(*join);
-      *exit_code = RunClusterJoin(*options);
-      return;
-    }
-    old->role = options->token;
-    old->az = options->host.az;
-    old->address = options->host.address;
-    old->nfs_port = options->host.nfs_port;
-    if (join->count("--data-dir") > 0) old->data_dir = options->host.data_dir;
-    *exit_code = legacy::RunJoin(*old);
+  join->get_option("--az")->required();
+  join->callback([join, options, exit_code] {
+    options->host.given_flags = GivenFlags(*join);
+    *exit_code = RunClusterJoin(*options);
   });
 }
 
