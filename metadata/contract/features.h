@@ -1,10 +1,29 @@
-// What callers may ask of a cluster, by the version of the rules that its system group reports.
+// The one way to ask for a feature version outside the state machine. Everything that the oldest
+// served version has is simply there, so only what came later is listed.
 #pragma once
 
 #include <cstdint>
+
+#include "absl/status/status.h"
 #include "metadata/rules.h"
 
 namespace openefs::metadata {
+
+// Something that the nodes of the previous release would not honour.
+struct Feature {
+  uint32_t version;
+  const char* subject;  // begins the refusal
+};
+
+inline constexpr Feature kRefusingSourcePorts = {kRulesSourcePorts,
+                                                 "Refusing unprivileged source ports"};
+// Front-ends of 0.3.0 would serve a copy at its mount targets before it is complete.
+inline constexpr Feature kMountTargetsOfCopies = {kRulesTwoDiskCommits,
+                                                  "A copy or restore with mount targets"};
+
+// `reached` is the system group's feature version. FAILED_PRECONDITION: it is too old, and the
+// message tells users what to do.
+absl::Status RequireFeature(const Feature& feature, uint32_t reached);
 
 constexpr bool HasMaintenance(uint32_t rules) { return rules >= kRulesMaintenance; }
 constexpr bool HasPlacedGroups(uint32_t rules) { return rules >= kRulesPlacedGroups; }
