@@ -51,8 +51,7 @@ control::SettingChanges SettingChangesOf(const SetOptions& options) {
   return changes;
 }
 
-absl::Status ChangeRecordedSettings(control::Draft& draft, metadata::MetadataClient& client,
-                                    const SetOptions& options) {
+absl::Status ChangeRecordedSettings(control::Draft& draft, const SetOptions& options) {
   if (!options.first_file_system.empty()) {
     OPENEFS_ASSIGN_OR_RETURN(auto replicas, ConnectToReplicas(options.location));
     OPENEFS_ASSIGN_OR_RETURN(const auto system, replicas.AwaitSystemGroup());
@@ -64,7 +63,8 @@ absl::Status ChangeRecordedSettings(control::Draft& draft, metadata::MetadataCli
     OPENEFS_RETURN_IF_ERROR(control::SetClientNetworks(draft, options.client_networks));
   if (!options.further_networks.empty())
     OPENEFS_RETURN_IF_ERROR(control::AddClientNetworks(draft, options.further_networks));
-  return control::ChangeSettings(draft, client, SettingChangesOf(options));
+  control::ChangeSettings(draft, SettingChangesOf(options));
+  return absl::OkStatus();
 }
 
 void PrintDurations(const SetOptions& options) {
@@ -138,7 +138,7 @@ absl::Status ChangeCluster(const SetOptions& options) {
   metadata::RecordStore records(cluster.client.get());
   OPENEFS_RETURN_IF_ERROR(
       control::DecideOrFail(records, [&](control::Draft& draft) -> absl::Status {
-        OPENEFS_RETURN_IF_ERROR(ChangeRecordedSettings(draft, *cluster.client, options));
+        OPENEFS_RETURN_IF_ERROR(ChangeRecordedSettings(draft, options));
         if (!options.rebuild_after_s || !draft.status().ok()) return draft.status();
         return control::SetRebuildTime(*cluster.client, *options.rebuild_after_s);
       }));

@@ -137,10 +137,6 @@ absl::Status ClearNotices(const NoticeCall& call) {
 
 absl::Status RunNoticeCommand(const NoticeOptions& options, NoticeBody body) {
   OPENEFS_ASSIGN_OR_RETURN(const ClusterConnection cluster, ConnectToCluster(options.location));
-  OPENEFS_ASSIGN_OR_RETURN(const bool is_upgraded,
-                           control::HasFeatureVersion(*cluster.client, metadata::kRulesNotices));
-  if (!is_upgraded)
-    return absl::FailedPreconditionError("notices need `openefs cluster upgrade` first");
   metadata::RecordStore records(cluster.client.get());
   OPENEFS_ASSIGN_OR_RETURN(const RootKeyPtr root_key, FindRootKey(options.location, records));
   return body({options, records, root_key.get()});

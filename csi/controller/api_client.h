@@ -45,7 +45,7 @@ class ApiClient {
 };
 
 // Whether the API itself gave this error, such as "FileSystemNotFound". An HTTP status does not
-// prove that: a proxy or an older cluster also answers 404.
+// prove that: a proxy also answers 404.
 bool IsApiError(const absl::Status& status, std::string_view error_code);
 
 }  // namespace openefs::csi

@@ -25,10 +25,7 @@ inline constexpr Feature kMountTargetsOfCopies = {kRulesTwoDiskCommits,
 // message tells users what to do.
 absl::Status RequireFeature(const Feature& feature, uint32_t reached);
 
-constexpr bool HasMaintenance(uint32_t rules) { return rules >= kRulesMaintenance; }
-constexpr bool HasPlacedGroups(uint32_t rules) { return rules >= kRulesPlacedGroups; }
 constexpr bool HasInodeLeases(uint32_t rules) { return rules >= kRulesInodeLeases; }
-constexpr bool HasNfsProbes(uint32_t rules) { return rules >= kRulesNfsProbes; }
 
 // What front-ends and holders of job leases say of their build (`known_rules`). The first builds
 // with placed groups say 1, and earlier ones 0.
@@ -41,7 +38,7 @@ constexpr bool FindsFileSystems(uint32_t known_rules, uint32_t rules) {
   if (rules >= kRulesSnapshots) return known_rules >= kRulesSnapshots;
   if (rules >= kRulesShards) return known_rules >= kRulesShards;
   if (rules >= kRulesMigration) return known_rules >= kRulesMigration;
-  return !HasPlacedGroups(rules) || known_rules != 0;
+  return rules < kRulesPlacedGroups || known_rules != 0;
 }
 
 }  // namespace openefs::metadata

@@ -3,7 +3,7 @@
 
 usage: rollback_test.py OPENEFS_BINARY
 
-OPENEFS_SOURCE or OPENEFS_DESTINATION names release 7d5d84a7's program for that side.
+OPENEFS_SOURCE or OPENEFS_DESTINATION names the previous release's program for that side.
 """
 
 import os
@@ -41,8 +41,7 @@ class Rollback(unittest.TestCase):
         west.add_peer(east)
         source = east.json("fs", "create", "web")["FileSystemId"]
         replica = east.json("replication", "create", source, "--region", west.region)["Destinations"][0]["FileSystemId"]
-        if "OPENEFS_DESTINATION" not in os.environ:
-            west.command("mount-target", "create", replica, "--security-group", "default")
+        west.command("mount-target", "create", replica, "--security-group", "default")
         data, image = (os.path.join(east.directory, name) for name in ("data", "image"))
         east.restart(lambda: shutil.copytree(data, image))
         self.write(east, source, b"newer")
@@ -51,25 +50,21 @@ class Rollback(unittest.TestCase):
         east.restart(lambda: (shutil.rmtree(data), os.rename(image, data)))
         self.write(east, source, b"since")
 
-        deciding = east if "OPENEFS_DESTINATION" in os.environ else west
-        refused = deciding.run("replication", "sync", source)
+        refused = west.run("replication", "sync", source)
         at_replica = self.mount(west, replica)
         self.check(at_replica, b"newer")
         self.assertEqual(refused.returncode, 1)
         self.assertIn("openefs replication resume", refused.stderr)
-        self.assertIn("PAUSED", deciding.command("replication", "list"))
-        self.assertIn("Replication is paused", deciding.run("cluster", "status").stdout)
-        if east.program == west.program:
-            self.assertIn("only its own side", east.run("replication", "delete", source).stderr)
-        if deciding is east:
-            west.command("snapshot", "create", replica)
+        self.assertIn("PAUSED", west.command("replication", "list"))
+        self.assertIn("Replication is paused", west.run("cluster", "status").stdout)
+        self.assertIn("only its own side", east.run("replication", "delete", source).stderr)
 
-        deciding.command("replication", "resume", source)
+        west.command("replication", "resume", source)
         self.check(at_replica, b"since")
         self.assertEqual(read(at_replica, b"newer"), NOENT)
         kept, = (each["Name"] for each in west.json("snapshot", "list", replica) if "Name" in each)
         self.check(at_replica, b"newer", b".snapshot/%s/" % kept.encode())
-        self.assertIn("not paused", deciding.run("replication", "resume", source).stderr)
+        self.assertIn("not paused", west.run("replication", "resume", source).stderr)
         west.command("replication", "sync", source)
         west.command("fsck")
 

@@ -49,8 +49,8 @@ class FullEntries final : public metadata::MetadataClient {
 }  // namespace
 
 TEST_CASE("refusals: a node is not reported as draining when the cluster cannot drain") {
-  FakeMetadata unupgraded(RefuseAllWith(pb::FS_NOTSUPP));
-  CHECK(metadata::NeedsUpgrade(SetDraining(unupgraded, 1, true)));
+  FakeMetadata refusing(RefuseAllWith(pb::FS_NOTSUPP));
+  CHECK(metadata::RefusalOf(SetDraining(refusing, 1, true)) == pb::FS_NOTSUPP);
   Groups groups;
   const absl::Status unknown = SetDraining(groups, 1, true);
   CHECK(unknown.message() == "there is no data node 1");
@@ -59,7 +59,7 @@ TEST_CASE("refusals: a node is not reported as draining when the cluster cannot 
 
 TEST_CASE("refusals: a refused lease is not held by another host") {
   FakeMetadata client(RefuseAllWith(pb::FS_NOTSUPP));
-  CHECK(metadata::NeedsUpgrade(ClusterLease::Take(&client, "restart", 0).status()));
+  CHECK(metadata::RefusalOf(ClusterLease::Take(&client, "restart", 0).status()) == pb::FS_NOTSUPP);
 }
 
 TEST_CASE("refusals: a directory that cannot be read now is not missing") {
@@ -108,26 +108,6 @@ TEST_CASE("refusals: a job that cannot discover its work is not idle") {
   };
   JobOnGroups on(std::make_unique<Refused>());
   CHECK(metadata::RefusalOf(on.Run().status()) == pb::FS_IO);
-}
-
-TEST_CASE("refusals: file systems are not settled, and no round fails, at feature version 1") {
-  JobOnGroups on(MakeSettleFileSystemsJob());
-  pb::Operation create;
-  create.mutable_create_file_system()->add_groups(kFirstNamespaceGroup);
-  REQUIRE(Execute(on.groups, kSystemGroup, create).ok());
-  int refused = 0;
-  FakeMetadata first([&](GroupId, const pb::Operation& operation, pb::OperationResult& result) {
-    if (operation.has_change_records()) {
-      ++refused;
-      result.set_error(pb::FS_NOTSUPP);
-    } else {
-      result = on.groups.system.Run({operation});
-    }
-    return absl::OkStatus();
-  });
-  JobContext context{first, on.blobs, on.connect, on.clock, on.signal, on.groups.State(), on.items};
-  CHECK(on.job->RunRound(context).value() == RoundEnd::kIdle);
-  CHECK(refused == 1);
 }
 
 TEST_CASE("refusals: a pending audit event is tried again unless it is invalid") {

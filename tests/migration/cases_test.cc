@@ -406,12 +406,6 @@ TEST_CASE_METHOD(Migrating, "a migration is refused where it makes no sense") {
   for (const GroupId group : {0, 1, 9}) {
     CHECK(absl::IsInvalidArgument(control::BeginMigration(wire, fs, group).status()));
   }
-  wire.after = [](pb::SegmentResponse& response) {
-    if (response.results(0).has_purge()) response.mutable_results(0)->set_error(pb::FS_NOTSUPP);
-    return true;
-  };
-  CHECK(absl::IsFailedPrecondition(control::BeginMigration(wire, fs, 2).status()));
-  wire.after = [](auto&) { return true; };
   const auto number = control::BeginMigration(wire, fs, 2);
   CHECK(control::BeginMigration(wire, fs, 2) == number);
   CHECK(absl::IsFailedPrecondition(control::BeginMigration(wire, fs, 3).status()));

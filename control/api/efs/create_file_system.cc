@@ -12,7 +12,6 @@
 #include "control/api/efs/describe.h"
 #include "control/api/efs/encryption.h"
 #include "control/api/efs/errors.h"
-#include "control/api/efs/feature_version.h"
 #include "control/api/efs/names.h"
 #include "control/api/efs/procedure.h"
 #include "control/api/efs/resources.h"
@@ -27,7 +26,6 @@
 #include "control/core/resources/network.h"
 #include "control/file_systems/provisioning/root_mode.h"
 #include "metadata/client/source_ports.h"
-#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -115,13 +113,11 @@ std::optional<ApiError> SetShards(const Call& call, pb::EfsFileSystem* file_syst
   return CheckRoomForShards(call, shards);
 }
 
-std::optional<ApiError> CheckRootMode(const Call& call, const pb::EfsFileSystem& file_system) {
+std::optional<ApiError> CheckRootMode(const pb::EfsFileSystem& file_system) {
   const auto tag = std::ranges::find(file_system.tags(), kRootModeTag, &pb::EfsTag::key);
-  if (tag == file_system.tags().end()) return std::nullopt;
-  const std::string name = absl::StrCat("The tag ", kRootModeTag);
-  if (!RootModeOf(file_system))
-    return BadRequest(name + " must have three or four octal digits, such as 0777.");
-  return RefuseBeforeUpgrade(call, metadata::kRulesRootMode, name);
+  if (tag == file_system.tags().end() || RootModeOf(file_system)) return std::nullopt;
+  return BadRequest(absl::StrCat("The tag ", kRootModeTag,
+                                 " must have three or four octal digits, such as 0777."));
 }
 
 uint32_t FileSystemLimit(const Call& call) {
@@ -186,7 +182,7 @@ std::optional<ApiError> AddFileSystem(const Call& call, pb::EfsFileSystem* file_
   file_system->set_source_ports(metadata::ParseSourcePorts(call.input.Text("SourcePorts")));
   if (auto error = SetZone(call, file_system)) return error;
   if (auto error = AddTags(call, file_system->mutable_tags())) return error;
-  if (auto error = CheckRootMode(call, *file_system)) return error;
+  if (auto error = CheckRootMode(*file_system)) return error;
   if (auto error = SetShards(call, file_system)) return error;
   if (auto error = SetThroughput(call.input, file_system)) return error;
   if (auto error = SetReplicas(call, file_system)) return error;

@@ -12,14 +12,10 @@
 #include "control/api/efs/resources.h"
 #include "control/api/efs/security_groups.h"
 #include "metadata/client/mount_addresses.h"
-#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
 namespace {
-
-// Earlier front-ends would serve a copy at its mount targets before it is complete.
-constexpr uint32_t kRulesUnservedCopies = metadata::kRulesTwoDiskCommits;
 
 const Subnet* FindSubnet(const Call& call) {
   const std::vector<Subnet>& subnets = call.services.network.subnets;
@@ -43,10 +39,7 @@ std::optional<ApiError> CheckPlace(const Call& call, const pb::EfsFileSystem& fi
                                    const std::string& access_point, const Subnet& subnet) {
   if (!IsAvailable(call, file_system)) return NotAvailable(file_system);
   if (file_system.restoring()) {
-    if (auto error = RefuseBeforeUpgrade(call, kRulesUnservedCopies,
-                                         "A copy or restore with mount targets")) {
-      return error;
-    }
+    if (auto error = RequireFeature(call, metadata::kMountTargetsOfCopies)) return error;
   }
   if (auto error = CheckZone(file_system, subnet)) return error;
   const std::string place = efs_keys::MountTargetIn(file_system.id(), access_point, subnet.zone);

@@ -1,16 +1,14 @@
-// Refuses what an API server or a job of an earlier release would not honour.
+// Asks the cluster for its feature version on behalf of an action.
 #pragma once
 
-#include <cstdint>
 #include <optional>
-#include <string>
 
 #include "control/api/efs/call.h"
+#include "metadata/contract/features.h"
 
 namespace openefs::control::efs {
 
-// `rules` is at least 29 (metadata/rules.h). `what` begins the message.
-std::optional<ApiError> RefuseBeforeUpgrade(const Call& call, uint32_t rules,
-                                            const std::string& what);
+// The refusal of metadata::RequireFeature, as an error of the API.
+std::optional<ApiError> RequireFeature(const Call& call, const metadata::Feature& feature);
 
 }  // namespace openefs::control::efs

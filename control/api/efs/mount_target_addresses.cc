@@ -8,10 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/address_pool.h"
 #include "control/api/efs/errors.h"
-#include "control/api/efs/feature_version.h"
 #include "control/core/resources/network.h"
 #include "metadata/client/mount_addresses.h"
-#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -119,8 +117,7 @@ std::optional<ApiError> CheckFamily(const Call& call, const Subnet& subnet, cons
         "IpAddressType ", type, " needs an ", FamilyName(family), " range, but the subnet of ",
         subnet.zone, " has none. An operator adds one with `openefs cluster add-subnet`."));
   }
-  if (family == IpFamily::kIpv4) return std::nullopt;
-  return RefuseBeforeUpgrade(call, metadata::kRulesIpv6, "An IPv6 address");
+  return std::nullopt;
 }
 
 }  // namespace

@@ -9,11 +9,9 @@
 #include "common/policy/context.h"
 #include "control/api/auth/permission.h"
 #include "control/api/efs/errors.h"
-#include "control/api/efs/feature_version.h"
 #include "control/api/efs/replication.h"
 #include "control/file_systems/replication/consent.h"
 #include "control/file_systems/replication/peer_client.h"
-#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -61,8 +59,7 @@ std::optional<ApiError> CheckReplicationRole(const Call& call, const std::string
         "User: ", denied->asked.principal, " is not authorized to perform: ", check.action,
         " on resource: ", role, " (", denied->decision.reason, ")"));
   }
-  return RefuseBeforeUpgrade(call, metadata::kRulesConsentedReplicas,
-                             "Replication to another account");
+  return std::nullopt;
 }
 
 std::variant<pb::EfsReplication, ApiError> PrepareInOtherAccount(

@@ -3,22 +3,16 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
-#include "control/core/resources/metadata_error.h"
 #include "control/file_systems/quotas/quota_tags.h"
 #include "control/file_systems/quotas/quota_text.h"
 
 namespace openefs::control::efs {
 
-std::optional<ApiError> CheckQuotaTag(const Call& call, const std::string& key,
-                                      const std::string& value) {
+std::optional<ApiError> CheckQuotaTag(const std::string& key, const std::string& value) {
   if (!IsQuotaTag(key)) return std::nullopt;
   const auto limit = key == kQuotaBytesTag ? ParseByteLimit(value) : ParseFileLimit(value);
-  if (!limit.ok())
-    return BadRequest(
-        absl::StrCat("The tag ", key, " is invalid: ", limit.status().message(), "."));
-  // The first group answers for no file system, and tells whether the cluster has quotas yet.
-  const absl::Status probed = metadata::QuotaAdmin(&call.services.metadata, 0).Find({}).status();
-  return absl::IsUnimplemented(probed) ? std::optional(ErrorOf(probed)) : std::nullopt;
+  if (limit.ok()) return std::nullopt;
+  return BadRequest(absl::StrCat("The tag ", key, " is invalid: ", limit.status().message(), "."));
 }
 
 void ApplyQuotaTagsAfterCommit(const Call& call, const pb::EfsAccessPoint& access_point) {

@@ -9,9 +9,8 @@
 
 namespace openefs::control::efs {
 
-// BadRequest: it is a quota tag that would not be enforced.
-std::optional<ApiError> CheckQuotaTag(const Call& call, const std::string& key,
-                                      const std::string& value);
+// BadRequest: it is a quota tag with an invalid limit.
+std::optional<ApiError> CheckQuotaTag(const std::string& key, const std::string& value);
 
 // Sets the quota of an access point with quota tags, once the request's records are stored.
 void ApplyQuotaTagsAfterCommit(const Call& call, const pb::EfsAccessPoint& access_point);

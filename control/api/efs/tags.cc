@@ -74,7 +74,7 @@ std::optional<ApiError> AddTags(const Call& call, Tags* tags) {
   for (const Input& input : added) {
     const std::string key = input.Text("Key");
     if (!keys.insert(key).second) return BadRequest("Tags has the key '" + key + "' twice.");
-    if (auto error = CheckQuotaTag(call, key, input.Text("Value"))) return error;
+    if (auto error = CheckQuotaTag(key, input.Text("Value"))) return error;
     if (auto error = RefuseOverwriting(call, *tags, input)) return error;
     PutTag(tags, key, input.Text("Value"));
   }

@@ -2,12 +2,10 @@
 #include "control/api/efs/copy_members.h"
 #include "control/api/efs/describe.h"
 #include "control/api/efs/errors.h"
-#include "control/api/efs/feature_version.h"
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/snapshots.h"
 #include "control/file_systems/transfer/copy.h"
-#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::api {
@@ -34,7 +32,6 @@ ApiResult CopyFileSystem(const efs::Call& call) {
   const auto source = efs::FindFileSystem(call, id);
   if (!source) return efs::FileSystemNotFound(id);
   if (source->state() != pb::EFS_AVAILABLE) return efs::NotAvailable(*source);
-  if (auto error = efs::RefuseBeforeUpgrade(call, metadata::kRulesVolumes, "A copy")) return *error;
 
   pb::RunningCopy copy;
   copy.set_account(source->account());

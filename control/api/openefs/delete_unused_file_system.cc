@@ -3,22 +3,17 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/actions.h"
 #include "control/api/efs/delete_file_system.h"
-#include "control/api/efs/feature_version.h"
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/snapshots.h"
-#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::api {
 
-// DeleteFileSystem, unless users have snapshots of it. An option of that action would be ignored by
-// an API server of an earlier release.
+// DeleteFileSystem, unless users have snapshots of it.
 ApiResult DeleteUnusedFileSystem(const efs::Call& call) {
   const auto file_system = efs::FindFileSystem(call, call.input.Text("FileSystemId"));
   if (!file_system || file_system->state() == pb::EFS_DELETING) return efs::DeleteFileSystem(call);
-  if (auto error = efs::RefuseBeforeUpgrade(call, metadata::kRulesVolumes, "This deletion"))
-    return *error;
   call.records.FindText(efs_keys::LastDependent(file_system->account(), file_system->id()));
   const auto snapshots = CatalogOf(call, *file_system).List();
   if (!snapshots.ok()) return SnapshotError(snapshots.status());

@@ -11,8 +11,6 @@ absl::StatusOr<pb::FrontEndsResult> ListFrontEnds(const ApiServices& services) {
   auto result =
       Execute(services.metadata, kSystemGroup, std::move(list), {.timeout_ms = kApiPatienceMs});
   if (result.ok()) return std::move(*result->mutable_front_ends());
-  // A program from before front-ends told of themselves refuses the operation.
-  if (metadata::NeedsUpgrade(result.status())) return pb::FrontEndsResult();
   return result.status();
 }
 

@@ -1,9 +1,7 @@
 #include "control/api/efs/errors.h"
-#include "control/api/efs/feature_version.h"
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/snapshots.h"
-#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::api {
@@ -13,7 +11,6 @@ ApiResult HoldSnapshot(const efs::Call& call) {
   const auto file_system = efs::FindFileSystem(call, id);
   if (!file_system) return efs::FileSystemNotFound(id);
   if (file_system->state() != pb::EFS_AVAILABLE) return efs::NotAvailable(*file_system);
-  if (auto error = efs::RefuseBeforeUpgrade(call, metadata::kRulesVolumes, "A hold")) return *error;
   SnapshotCatalog catalog = CatalogOf(call, *file_system);
   auto snapshot = catalog.Find(call.input.Text("SnapshotId"));
   if (snapshot.ok()) {

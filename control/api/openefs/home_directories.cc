@@ -3,19 +3,8 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
-#include "control/core/records/system_client.h"
-#include "control/core/resources/metadata_error.h"
-#include "metadata/contract/features.h"
 
 namespace openefs::control::api {
-
-std::optional<ApiError> RefuseHomesBeforeUpgrade(const efs::Call& call, const char* subject) {
-  const auto upgraded = HasFeatureVersion(call.services.metadata, metadata::kRulesHomeDirectories);
-  if (!upgraded.ok()) return ErrorOf(upgraded.status());
-  if (*upgraded) return std::nullopt;
-  return efs::BadRequest(
-      absl::StrCat("The cluster has no ", subject, " before `openefs cluster upgrade`."));
-}
 
 std::variant<pb::EfsFileSystem, ApiError> FindFileSystemForHomes(const efs::Call& call,
                                                                  const char* subject) {
@@ -24,7 +13,6 @@ std::variant<pb::EfsFileSystem, ApiError> FindFileSystemForHomes(const efs::Call
   if (!file_system) return efs::FileSystemNotFound(id);
   // The end of a restore or a copy brings the settings of its source.
   if (!efs::IsAvailable(call, *file_system)) return efs::NotAvailable(*file_system);
-  if (auto error = RefuseHomesBeforeUpgrade(call, subject)) return *error;
   if (file_system->replication_destination())
     return efs::BadRequest(absl::StrCat("A replica follows its source in ", subject, "."));
   return *file_system;

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <boost/json/object.hpp>
-#include <optional>
 #include <variant>
 
 #include "control/api/efs/call.h"
@@ -10,10 +9,8 @@
 
 namespace openefs::control::api {
 
-// Nothing: every node knows default quotas and user groups. `subject` is plural.
-std::optional<ApiError> RefuseHomesBeforeUpgrade(const efs::Call& call, const char* subject);
-
 // The request's file system, if its default quotas and its use of user groups may be changed.
+// `subject` names them in a refusal.
 std::variant<pb::EfsFileSystem, ApiError> FindFileSystemForHomes(const efs::Call& call,
                                                                  const char* subject);
 

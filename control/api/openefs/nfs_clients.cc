@@ -12,7 +12,6 @@
 #include "control/api/openefs/snapshots.h"
 #include "control/core/resources/metadata_error.h"
 #include "control/file_systems/holders/clients.h"
-#include "metadata/contract/features.h"
 
 namespace openefs::control::api {
 
@@ -23,10 +22,6 @@ std::variant<pb::EfsFileSystem, ApiError> FindFileSystemOfClients(const efs::Cal
   const pb::EfsState state = file_system->state();
   if (state == pb::EFS_CREATING || state == pb::EFS_DELETING)
     return efs::NotAvailable(*file_system);
-  const auto version = CoordinatorOf(call, *file_system).FeatureVersion();
-  if (!version.ok()) return HolderError(version.status(), *file_system);
-  if (*version < metadata::kRulesListedHolders)
-    return efs::BadRequest("Listing and evicting clients needs `openefs cluster upgrade` first.");
   return *std::move(file_system);
 }
 

@@ -1,13 +1,9 @@
 #include <cstdint>
-#include <memory>
 #include <string>
 
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
-#include "control/cluster/groups/snapshot_coordinator.h"
-#include "control/core/resources/metadata_error.h"
-#include "metadata/contract/features.h"
 
 namespace openefs::control::api {
 
@@ -17,12 +13,6 @@ ApiResult PutFileAudit(const efs::Call& call) {
   auto file_system = efs::FindFileSystem(call, id);
   if (!file_system) return efs::FileSystemNotFound(id);
   if (file_system->state() != pb::EFS_AVAILABLE) return efs::NotAvailable(*file_system);
-  const auto version = SnapshotCoordinator(&call.services.metadata, std::make_shared<StopSignal>(),
-                                           file_system->fs_id())
-                           .FeatureVersion();
-  if (!version.ok()) return ErrorOf(version.status());
-  if (*version < metadata::kRulesFileAudit)
-    return efs::BadRequest("The file audit log needs `openefs cluster upgrade` first.");
   if (call.input.Has("Enabled")) file_system->set_file_audit(call.input.Flag("Enabled"));
   if (call.input.Has("SizeMib")) {
     file_system->set_file_audit_mib(static_cast<uint32_t>(call.input.Number("SizeMib")));

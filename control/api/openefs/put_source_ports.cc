@@ -3,7 +3,6 @@
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "metadata/client/source_ports.h"
-#include "metadata/contract/features.h"
 
 namespace openefs::control::api {
 
@@ -14,9 +13,7 @@ ApiResult PutSourcePorts(const efs::Call& call) {
   if (file_system->state() != pb::EFS_AVAILABLE) return efs::NotAvailable(*file_system);
   const std::string ports = call.input.Text("SourcePorts");
   if (ports == metadata::kPrivilegedPorts) {
-    const std::string what = "Refusing unprivileged source ports";
-    if (auto error = efs::RefuseBeforeUpgrade(call, metadata::kRulesSourcePorts, what))
-      return *error;
+    if (auto error = efs::RequireFeature(call, metadata::kRefusingSourcePorts)) return *error;
   }
   file_system->set_source_ports(metadata::ParseSourcePorts(ports));
   efs::Store(call, *file_system);

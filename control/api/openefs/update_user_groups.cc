@@ -6,7 +6,6 @@
 #include "common/user_groups.h"
 #include "control/api/efs/errors.h"
 #include "control/api/openefs/actions.h"
-#include "control/api/openefs/home_directories.h"
 #include "control/core/records/typed_records.h"
 #include "control/core/resources/metadata_error.h"
 #include "proto/home_directories.pb.h"
@@ -55,7 +54,6 @@ void WriteChangedUsers(Draft& draft, const GroupsByKey& users, pb::UserGroupTabl
 
 // Replaces the groups of some users. One without groups is removed.
 ApiResult UpdateUserGroups(const efs::Call& call) {
-  if (auto error = RefuseHomesBeforeUpgrade(call, "user groups")) return *error;
   const auto users = ReadUsersOfUpdate(call);
   if (const auto* error = std::get_if<ApiError>(&users)) return *error;
   const std::string key = home_directory_keys::UserGroupTable(call.caller.account);

@@ -110,10 +110,8 @@ class BackupStep {
     return absl::OkStatus();
   }
 
-  // Below the feature version of `allow_lost`, a release without generations may build on this
-  // tree.
   absl::Status ChooseGeneration() {
-    if (checkpoint_.generation() == 0 && context_.allow_lost) {
+    if (checkpoint_.generation() == 0) {
       OPENEFS_ASSIGN_OR_RETURN(const PackListing packs, ListPacks(repository_, task_.file_system));
       checkpoint_.set_generation(packs.NextGeneration());
     }
@@ -209,8 +207,6 @@ class BackupStep {
         const UnhealthyPacks unhealthy,
         FindUnhealthyPacks(repository_, task_.file_system, checkpoint_.root()));
     if (unhealthy.empty()) {
-      if (checkpoint_.imbalance() != 0 && !context_.allow_lost)
-        return absl::InvalidArgumentError(kInconsistentSource);
       OPENEFS_ASSIGN_OR_RETURN(
           *checkpoint_.mutable_lost_files(),
           FindLostFiles(TransferContextOf(context_), task_.snapshot, checkpoint_.lost()));
@@ -235,7 +231,7 @@ class BackupStep {
     range.max_rows = std::min<uint64_t>(range.max_rows, context_.step_rows);
     range.max_data_bytes = std::min(range.max_data_bytes, context_.step_bytes);
     range.to_id = task_.snapshot_id;
-    range.allow_lost = context_.allow_lost;
+    range.allow_lost = true;
     range.record_key = task_.record_key;
     return range;
   }

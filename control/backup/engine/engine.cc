@@ -33,10 +33,6 @@ absl::StatusOr<pb::RestoreCheckpoint> RunRestoreStep(const BackupEngineContext& 
   OPENEFS_RETURN_IF_ERROR(CheckRowFormat(*manifest));
   const auto step = task.directory.empty() ? RestoreFileSystemStep : RestoreFilesStep;
   const auto run = [&] { return step(context, task, *manifest, checkpoint); };
-  if (!context.allow_lost && checkpoint.mark() == 0) {  // marks need the same feature version
-    OPENEFS_RETURN_IF_ERROR(run());
-    return checkpoint;
-  }
   OPENEFS_ASSIGN_OR_RETURN(const uint64_t mark,
                            RunMarkedStep(context.job, context.fs_id, checkpoint.mark(), run));
   checkpoint.set_mark(mark);

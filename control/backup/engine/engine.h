@@ -15,6 +15,7 @@
 
 namespace openefs::control {
 
+// Backups and restores continue past unreadable files, and list them in `lost_files`.
 struct BackupEngineContext {
   JobContext& job;
   const Repository& repository;
@@ -24,8 +25,6 @@ struct BackupEngineContext {
   uint64_t step_rows = 50'000;
   uint64_t step_bytes = uint64_t{1} << 30;
   int64_t step_ms = 5'000;
-  // Jobs continue past unreadable files and list them in `lost_files`. Needs feature version 29.
-  bool allow_lost = false;
   PlaceData place_data = nullptr;  // of a full restore
 };
 

@@ -56,7 +56,7 @@ class RowReplay {
       row.set_data(*std::move(data));
     } else {
       pb::ExtentRecord extent;
-      if (!context_.allow_lost || !extent.ParseFromString(row.value())) return data.status();
+      if (!extent.ParseFromString(row.value())) return data.status();
       extent.set_lost(true);
       row.set_value(extent.SerializeAsString());
       NoteDamage(data.status(), checkpoint_);
@@ -140,7 +140,7 @@ absl::Status RestoreFileSystemStep(const BackupEngineContext& context, const Res
   TreeReader tree(context.repository, task.point.file_system, manifest.root());
   const absl::Status replayed = RowReplay(context, transfer, &tree, &checkpoint).Run();
   OPENEFS_RETURN_IF_ERROR(RecordDamageOfRestore(context, task, tree.packs()));
-  if (absl::IsDataLoss(replayed) && context.allow_lost) {
+  if (absl::IsDataLoss(replayed)) {
     return absl::DataLossError(absl::StrCat(
         replayed.message(), "; a restore of the path / saves the files that are still reachable"));
   }

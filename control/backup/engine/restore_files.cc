@@ -68,9 +68,7 @@ class FilesRestore {
     const StepBudget budget(context_, progress);
     do {
       const absl::Status status = walker.Advance();
-      OPENEFS_RETURN_IF_ERROR(absl::IsDataLoss(status) && context_.allow_lost
-                                  ? on_damage(walker.path(), status)
-                                  : status);
+      OPENEFS_RETURN_IF_ERROR(absl::IsDataLoss(status) ? on_damage(walker.path(), status) : status);
     } while (!walker.done() && !(walker.has_read_ahead() ? budget.IsFull() : budget.IsSpent()));
     *position_.mutable_walk() = walker.checkpoint();
     return walker.done();

@@ -55,11 +55,8 @@ absl::StatusOr<uint64_t> RunMarkedStep(JobContext& job, FileSystemId fs, uint64_
   pb::Operation raise;
   raise.mutable_raise_restore_mark()->set_from(mark);
   raise.mutable_raise_restore_mark()->set_to(next);
-  const absl::StatusOr<ShardMarks> after = CollectMarks(job, fs, next, raise);
-  // An upgrade reaches the groups one after another.
-  if (absl::IsUnimplemented(after.status()) && mark == 0) return mark;
-  OPENEFS_RETURN_IF_ERROR(after.status());
-  if (after->recoveries == before.recoveries) return next;
+  OPENEFS_ASSIGN_OR_RETURN(const ShardMarks after, CollectMarks(job, fs, next, raise));
+  if (after.recoveries == before.recoveries) return next;
   return absl::UnavailableError("The destination was recovered during the last step.");
 }
 

@@ -14,7 +14,7 @@ namespace openefs::control {
 // FAILED_PRECONDITION: a shard is below `mark`.
 absl::Status CheckRestoreMark(JobContext& job, FileSystemId fs, uint64_t mark);
 
-// Checks `mark`, runs the step and returns the next mark. Needs feature version 29.
+// Checks `mark`, runs the step and returns the next mark.
 // UNAVAILABLE also if a shard was recovered meanwhile, which may have lost a part of the step.
 absl::StatusOr<uint64_t> RunMarkedStep(JobContext& job, FileSystemId fs, uint64_t mark,
                                        absl::FunctionRef<absl::Status()> step);

@@ -11,9 +11,7 @@
 #include "common/text.h"
 #include "control/backup/engine/stores.h"
 #include "control/backup/service/job_records.h"
-#include "control/cluster/groups/snapshot_coordinator.h"
 #include "control/core/records/typed_records.h"
-#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -113,10 +111,6 @@ absl::StatusOr<BackupEngineContext> ActiveBackupJob::EngineFor(const pb::EfsFile
   }
   BackupEngineContext engine{context_, repository, file_system.fs_id(), *std::move(home)};
   if (services_.step_rows != 0) engine.step_rows = services_.step_rows;
-  const auto version = SnapshotCoordinator(&context_.metadata, context_.signal, file_system.fs_id())
-                           .FeatureVersion();
-  if (!version.ok()) return absl::UnavailableError(version.status().message());
-  engine.allow_lost = *version >= metadata::kRulesFencedCopies;
   return engine;
 }
 

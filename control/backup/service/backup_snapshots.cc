@@ -76,9 +76,7 @@ absl::StatusOr<pb::EfsSnapshot> TakeBackupSnapshot(ActiveBackupJob& job) {
   auto taken = SnapshotsOfJob(job).Find(id);
   if (taken.ok() ? !taken->holds().contains(hold.holder) : absl::IsNotFound(taken.status()))
     taken = SnapshotsOfJob(job).Take({.id = id, .origin = pb::EfsSnapshot::BACKUP, .hold = hold});
-  if (taken.ok() || absl::IsResourceExhausted(taken.status()) ||
-      absl::IsUnimplemented(taken.status()))
-    return taken;
+  if (taken.ok() || absl::IsResourceExhausted(taken.status())) return taken;
   return absl::UnavailableError(taken.status().message());
 }
 

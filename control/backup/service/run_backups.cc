@@ -124,7 +124,7 @@ absl::Status ContinueBackupJob(ActiveBackupJob& job, const pb::EfsFileSystem& fi
   return job.SaveProgress([&](Draft&, pb::BackupJob& record) {
     SetSnapshotsOfBackup(snapshot, base, *record.mutable_backup());
     *record.mutable_backup()->mutable_checkpoint() = checkpoint;
-    record.mutable_backup()->set_resumable(engine.allow_lost);  // the same feature version
+    record.mutable_backup()->set_resumable(true);
     return absl::OkStatus();
   });
 }

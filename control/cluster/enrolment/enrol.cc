@@ -56,7 +56,7 @@ absl::StatusOr<pb::EnrolReply> Ask(const std::string& member, const calls::Secur
     channel->Call(calls::Method::kEnrol, {request, {}}, kAnswerMs, std::move(done));
   });
   if (absl::IsUnimplemented(answer.status())) {
-    return absl::UnimplementedError("it enrols no hosts, or runs an older build: upgrade it first");
+    return absl::UnimplementedError("it enrols no hosts");
   }
   if (!answer.ok()) return answer.status();
   pb::EnrolReply reply;

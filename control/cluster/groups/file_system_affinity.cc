@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "common/shards.h"
-#include "metadata/client/legacy_paths.h"
 
 namespace openefs::control {
 namespace {
@@ -94,13 +93,10 @@ std::optional<FileSystemAffinity::Move> FileSystemAffinity::Choose(const GroupLa
   for (const pb::FileSystem& fs : state.file_systems()) {
     if (HasMigratedWithin(fs, kPauseMs, cluster_ms)) return std::nullopt;
   }
-  // File systems that are mounted by path are reachable only while they share a group.
-  const std::map<FileSystemId, std::string> paths = metadata::LegacyPaths(state);
   std::optional<Move> move;
   for (const pb::FileSystem& fs : state.file_systems()) {
     const auto found = misplaced_.find(fs.fs_id());
     if (found == misplaced_.end() || HasMigratedWithin(fs, kRestMs, cluster_ms)) continue;
-    if (paths.size() > 1 && paths.contains(fs.fs_id())) continue;
     const Misplaced& misplaced = found->second;
     if (misplaced.seen_ms != observed_ms_ || misplaced.busy_ms < after_ms) continue;
     const GroupLayout::Group& from = layout.groups.at(fs.groups(0));

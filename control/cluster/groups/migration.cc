@@ -33,8 +33,6 @@ absl::Status MeaningOf(GroupId group, pb::FsError error) {
       return absl::AbortedError("another process carries the migration on");
     case pb::FS_DELAY:
       return absl::ResourceExhaustedError(absl::StrCat("group ", group, " is busy"));
-    case pb::FS_NOTSUPP:
-      return fails("has older rules: run `openefs cluster upgrade`");
     case pb::FS_NOSPC:
       return fails("has full disks");
     case pb::FS_DQUOT:
@@ -62,14 +60,13 @@ pb::Operation AdvanceOf(FileSystemId fs_id, uint64_t number, pb::Migration::Step
   return operation;
 }
 
-// A migration cannot even be given up with a group that does not answer or does not know it. No
-// migration has the number 0, so the question changes nothing.
+// A migration cannot even be given up with a group that does not answer. No migration has the
+// number 0, so the question changes nothing.
 absl::Status CheckTakesPart(metadata::MetadataClient& client, GroupId group, FileSystemId fs_id) {
   pb::Operation nothing;
   nothing.mutable_drop_rows()->set_fs_id(fs_id);
   const auto answer =
       metadata::Execute(client, group, std::move(nothing), {.timeout_ms = kPatienceMs});
-  if (metadata::NeedsUpgrade(answer.status())) return MeaningOf(group, pb::FS_NOTSUPP);
   if (answer.ok() || metadata::RefusalOf(answer.status()).has_value()) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat("group ", group, " does not answer"));
 }
@@ -95,15 +92,9 @@ absl::StatusOr<uint64_t> NumberOf(const pb::OperationResult& begun, GroupId to) 
 }
 
 absl::Status WhyNotBegun(pb::FsError error, GroupId to) {
-  switch (error) {
-    case pb::FS_NOENT:
-      return absl::NotFoundError("there is no such file system");
-    case pb::FS_NOTSUPP:
-      return absl::FailedPreconditionError("run `openefs cluster upgrade` first");
-    default:
-      return absl::InvalidArgumentError(
-          absl::StrCat("group ", to, " has it already, does not exist or is not ready"));
-  }
+  if (error == pb::FS_NOENT) return absl::NotFoundError("there is no such file system");
+  return absl::InvalidArgumentError(
+      absl::StrCat("group ", to, " has it already, does not exist or is not ready"));
 }
 
 }  // namespace

@@ -16,7 +16,6 @@
 #include "control/cluster/groups/prepare_group.h"
 #include "control/core/records/maintenance_record.h"
 #include "control/core/scheduler/job.h"
-#include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {
@@ -83,10 +82,7 @@ absl::StatusOr<RoundEnd> PlaceGroupsJob::RunRound(JobContext& context) {
   if (nodes_ == nullptr) nodes_ = connect_(context.signal);
   nodes_->Refresh(context.signal);
   views_ = nodes_->LeadersViews();
-  if (!views_.contains(kSystemGroup) ||
-      !metadata::HasPlacedGroups(views_.at(kSystemGroup).rules())) {
-    return RoundEnd::kIdle;
-  }
+  if (!views_.contains(kSystemGroup)) return RoundEnd::kIdle;
   const auto draining = ReadDrainingNodes(records);
   if (!draining.ok()) return draining.status();
   GroupLayout layout = survey_.Take(*nodes_, *context.cluster, *draining, context.clock.AwakeMs());
@@ -173,7 +169,6 @@ void PlaceGroupsJob::MoveLeaders(GroupLayout& layout, int64_t now_ms) {
 }
 
 absl::Status PlaceGroupsJob::MoveFileSystems(JobContext& context, const GroupLayout& layout) {
-  if (views_.at(kSystemGroup).rules() < metadata::kRulesTimedMigrations) return absl::OkStatus();
   file_system_affinity_.Observe(views_, layout, context.clock.MonotonicMs());
   OPENEFS_ASSIGN_OR_RETURN(wanted_replicas_,
                            FollowClients(context, layout, cluster_ms_, file_system_affinity_));

@@ -28,8 +28,6 @@ absl::Status StatusOfShard(pb::FsError error) {
       return absl::OkStatus();
     case pb::FS_STALE:
       return absl::NotFoundError("there is no such file system");
-    case pb::FS_NOTSUPP:
-      return absl::UnimplementedError("snapshots need `openefs cluster upgrade`");
     case pb::FS_INVAL:
     case pb::FS_BADNAME:
     case pb::FS_NAMETOOLONG:
@@ -254,11 +252,6 @@ absl::StatusOr<bool> SnapshotCoordinator::HasOrHad(uint64_t number, const std::s
     return std::ranges::count(shard.snapshots().head().bookmarks(), bookmark) > 0 ||
            std::ranges::any_of(shard.snapshots().snapshots(), is_published);
   });
-}
-
-absl::StatusOr<uint32_t> SnapshotCoordinator::FeatureVersion() {
-  OPENEFS_ASSIGN_OR_RETURN(const pb::SnapshotsResult first, AskFirst(FindOperation(0)));
-  return first.rules();
 }
 
 absl::Status SnapshotCoordinator::Name(uint64_t number, const std::string& name) {

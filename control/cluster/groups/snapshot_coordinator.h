@@ -15,7 +15,6 @@ namespace openefs::control {
 // It keeps no state. Calls block, are idempotent, and may run in several processes at once.
 // Errors of all:
 //   NOT_FOUND      there is no such file system
-//   UNIMPLEMENTED  the cluster's upgrade is not finalized
 //   UNAVAILABLE    a shard is away or busy, or a transfer runs; the call may have taken effect
 class SnapshotCoordinator {
  public:
@@ -39,9 +38,7 @@ class SnapshotCoordinator {
   absl::StatusOr<bool> Has(uint64_t number, const std::string& uuid, uint32_t shards = UINT32_MAX);
   // Whether each shard has dropped a snapshot with this bookmark, or still has it under `number`.
   absl::StatusOr<bool> HasOrHad(uint64_t number, const std::string& uuid, uint64_t bookmark);
-  // Of the group of shard 0; 0: below 29.
-  absl::StatusOr<uint32_t> FeatureVersion();
-  // Shows a hidden snapshot in `.snapshot`. Below feature version 29 it stays hidden.
+  // Shows a hidden snapshot in `.snapshot`.
   absl::Status Name(uint64_t number, const std::string& name);
 
   // Makes a snapshot unreadable and frees its name. FAILED_PRECONDITION: it is pinned.

@@ -45,7 +45,6 @@ absl::Status NoteNewestVersion(metadata::MetadataClient& metadata,
   const auto newest =
       SnapshotCoordinator(&metadata, std::make_shared<StopSignal>(), file_system.fs_id())
           .NoteDataKey(known);
-  if (metadata::NeedsUpgrade(newest.status())) return absl::OkStatus();
   if (!newest.ok() || *newest == known) return newest.status();
   return absl::FailedPreconditionError(
       absl::StrCat("a recovery has lost the newest data key of ", file_system.id(),

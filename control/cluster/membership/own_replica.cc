@@ -34,7 +34,7 @@ bool IsMemberEverywhere(const ReplicaAdmin& admin, const SystemView& system, Nod
 bool IsOneMore(const ReplicaAdmin& admin, const SystemView& system) {
   std::set<std::string> zones;
   for (const NodeId voter : system.voters()) zones.insert(admin.AzOf(voter));
-  return ReplicaAdmin::TakesObservers(system) && zones.size() >= kMetadataPlaces;
+  return zones.size() >= kMetadataPlaces;
 }
 
 absl::StatusOr<SystemView> Look(ReplicaAdmin& admin) {
@@ -47,7 +47,7 @@ absl::StatusOr<SystemView> Look(ReplicaAdmin& admin) {
 // As an observer of its zone this node can inherit its votes, so that the groups never have fewer.
 absl::Status RemovePredecessor(ReplicaAdmin& admin, const SystemView& system, NodeId predecessor,
                                NodeId self) {
-  if (absl::c_linear_search(system.voters(), predecessor) && ReplicaAdmin::TakesObservers(system) &&
+  if (absl::c_linear_search(system.voters(), predecessor) &&
       admin.AzOf(self) == admin.AzOf(predecessor)) {
     OPENEFS_RETURN_IF_ERROR(admin.AddObserver(self, ""));
     OPENEFS_RETURN_IF_ERROR(Look(admin).status());

@@ -9,7 +9,6 @@
 #include "common/calls/channel.h"
 #include "common/return_if_error.h"
 #include "control/cluster/nodes/quorum.h"
-#include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {
@@ -191,11 +190,6 @@ absl::Status ReplicaAdmin::Add(NodeId node, const std::string& address) {
   add.set_node_id(node);
   if (absl::Status asked = AskToAdd({kSystemGroup}, address, add); !asked.ok()) return asked;
   Refresh(signal_);
-  OPENEFS_ASSIGN_OR_RETURN(const auto system, AwaitSystemGroup());
-  if (Has(system.observers(), node)) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "node ", node, " stays an observer: the leader of group 0 runs an older build"));
-  }
   if (absl::Status asked = AskToAdd({kFirstNamespaceGroup}, "", add); !asked.ok()) return asked;
   return WaitUntil(FirstGroups(), [&](const auto& group) { return Missing(group, node, 0); });
 }
@@ -227,17 +221,9 @@ absl::Status ReplicaAdmin::Replace(NodeId node, NodeId with, const std::string& 
   return MoveVotes(node, with);
 }
 
-bool ReplicaAdmin::TakesObservers(const pb::MetadataNodeStatus::Group& system) {
-  return metadata::HasPlacedGroups(system.rules());
-}
-
 absl::Status ReplicaAdmin::AddObserver(NodeId node, const std::string& address) {
   if (absl::Status led = AwaitLeaders(); !led.ok()) return led;
   OPENEFS_ASSIGN_OR_RETURN(const auto system, LeadersView(kSystemGroup));
-  if (!TakesObservers(system)) {
-    return absl::FailedPreconditionError(
-        "this needs `openefs cluster upgrade` first; add-replica does not");
-  }
   if (MembersOf(system).contains(node)) return absl::OkStatus();
   pb::MetadataAdminRequest::Add add;
   add.set_node_id(node);

@@ -52,8 +52,6 @@ class ReplicaAdmin : public MetadataNodes {
 
   // Makes a new node one that observes the system group and gets placed groups. Errors as above.
   absl::Status AddObserver(NodeId node, const std::string& address);
-  // Whether the rules of the system group know observers.
-  static bool TakesObservers(const pb::MetadataNodeStatus::Group& system);
 
   // A host that lost its disks and joins again comes under a new id. This is the member of the
   // first groups that had its address before; 0: there is none.

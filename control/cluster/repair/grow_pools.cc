@@ -15,7 +15,6 @@
 #include "control/cluster/repair/lost_groups.h"
 #include "control/core/records/maintenance_record.h"
 #include "control/core/records/test_scale.h"
-#include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {
@@ -30,7 +29,6 @@ class GrowPoolsJob final : public Job {
 
   const char* name() const override { return "grow_pools"; }
   int64_t interval_ms() const override { return ScaledWaitMs(kGrowthIntervalMs); }
-  uint32_t needed_rules() const override { return metadata::kRulesGenerations; }
   bool HasWork(const pb::ClusterState& state) const override {
     return state.map().membership_floor() != searched_floor_ ||
            NeedsMoreGroups(state.map(), sizing_);

@@ -24,7 +24,6 @@
 #include "control/core/records/maintenance_record.h"
 #include "control/core/scheduler/fence.h"
 #include "control/core/scheduler/job.h"
-#include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {
@@ -196,11 +195,6 @@ absl::Status MovePlacesJob::BeginSwaps(JobContext& context) {
   no_swaps_epoch_ = map.epoch();
   no_swaps_until_ms_ = now_ms + kNoSwapsMs;
   if (PlanSwaps(map).empty()) return absl::OkStatus();
-  // An older control node would undo a swap that has begun only in part.
-  OPENEFS_ASSIGN_OR_RETURN(
-      const bool is_upgraded,
-      HasFeatureVersion(context.metadata, metadata::kRulesGenerations, context.signal));
-  if (!is_upgraded) return absl::OkStatus();
   std::set<NodeId> all;
   for (const pb::DataNode& node : map.data_nodes()) all.insert(node.node_id());
   const std::map<NodeId, pb::DataNodeStatus> statuses = nodes_.Status(context, all);

@@ -5,7 +5,6 @@
 #include "common/assign_or_return.h"
 #include "control/core/records/system_client.h"
 #include "control/core/records/typed_records.h"
-#include "metadata/contract/features.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -21,33 +20,27 @@ absl::Status SetRebuildTime(metadata::MetadataClient& client, uint64_t seconds) 
   return set.status();
 }
 
-absl::Status ChangeSettings(Draft& draft, metadata::MetadataClient& client,
-                            const SettingChanges& changes) {
-  if (changes == SettingChanges()) return absl::OkStatus();
+void ChangeSettings(Draft& draft, const SettingChanges& changes) {
+  if (changes == SettingChanges()) return;
   auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings()).value_or(pb::EfsSettings());
   if (changes.mode_limits) {
     settings.set_throughput_limits(changes.mode_limits == SettingChanges::ModeLimits::kOn);
     settings.set_no_mode_limits(changes.mode_limits == SettingChanges::ModeLimits::kNever);
   }
-  if (changes.file_systems_per_account) {
-    OPENEFS_ASSIGN_OR_RETURN(const bool is_upgraded,
-                             HasFeatureVersion(client, metadata::kRulesVolumes));
-    if (!is_upgraded)
-      return absl::FailedPreconditionError("this setting needs `openefs cluster upgrade` first");
+  if (changes.file_systems_per_account)
     settings.set_file_systems_per_account(*changes.file_systems_per_account);
-  }
-  // Also before the upgrade is finalized, so that no packing or migration need ever begin.
   if (changes.pack_after_s) settings.set_pack_after_s(*changes.pack_after_s);
   if (changes.migrate_after_s) settings.set_migrate_after_s(*changes.migrate_after_s);
   if (changes.df_usable_space) settings.set_df_usable_space(*changes.df_usable_space);
   draft.Put(efs_keys::Settings(), settings);
-  return absl::OkStatus();
 }
 
 absl::Status ChangeSettings(metadata::MetadataClient& client, const SettingChanges& changes) {
   metadata::RecordStore records(&client);
-  return DecideOrFail(records,
-                      [&](Draft& draft) { return ChangeSettings(draft, client, changes); });
+  return DecideOrFail(records, [&](Draft& draft) {
+    ChangeSettings(draft, changes);
+    return absl::OkStatus();
+  });
 }
 
 absl::Status SetDefaultsOfNewCluster(metadata::MetadataClient& client) {

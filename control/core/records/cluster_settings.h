@@ -35,8 +35,7 @@ struct SettingChanges {
 
 absl::Status ChangeSettings(metadata::MetadataClient& client, const SettingChanges& changes);
 // As a part of a larger change.
-absl::Status ChangeSettings(Draft& draft, metadata::MetadataClient& client,
-                            const SettingChanges& changes);
+void ChangeSettings(Draft& draft, const SettingChanges& changes);
 
 // Those that differ from an upgraded cluster's. It does nothing once there is a first file system.
 absl::Status SetDefaultsOfNewCluster(metadata::MetadataClient& client);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/core/records/draft.h"
 #include "control/core/records/typed_records.h"
@@ -38,11 +39,8 @@ absl::StatusOr<pb::Maintenance> ReadMaintenance(metadata::RecordStore& records) 
 
 absl::Status CheckNoOtherMaintenance(metadata::RecordStore& records,
                                      const std::function<bool(const MaintenanceWindow&)>& is_own) {
-  const absl::StatusOr<pb::Maintenance> maintenance = ReadMaintenance(records);
-  // A leader of an earlier release refuses a data node this record, and has none.
-  if (absl::IsPermissionDenied(maintenance.status())) return absl::OkStatus();
-  if (!maintenance.ok()) return maintenance.status();
-  for (const MaintenanceWindow& window : maintenance->windows()) {
+  OPENEFS_ASSIGN_OR_RETURN(const pb::Maintenance maintenance, ReadMaintenance(records));
+  for (const MaintenanceWindow& window : maintenance.windows()) {
     const bool stores_nothing = window.metadata_nodes().empty() && window.data_nodes().empty();
     if (stores_nothing || is_own(window)) continue;
     return absl::FailedPreconditionError("host " + window.host() +

@@ -14,8 +14,8 @@ namespace openefs::control {
 
 using metadata::MaintenanceWindow;
 
-// Empty if the feature version has no records. Read it before looking at the nodes: a window ends
-// when its nodes are back, so in the other order they could seem down and outside any window.
+// Read it before looking at the nodes: a window ends when its nodes are back, so in the other order
+// they could seem down and outside any window.
 absl::StatusOr<pb::Maintenance> ReadMaintenance(metadata::RecordStore& records);
 
 // For commands that take a working node away. FAILED_PRECONDITION: a host with metadata or data,

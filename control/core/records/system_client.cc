@@ -47,14 +47,4 @@ absl::StatusOr<pb::ClusterState> GetClusterStateWithin(int64_t patience_ms,
   return std::move(*result->mutable_cluster_state());
 }
 
-absl::StatusOr<bool> HasFeatureVersion(metadata::MetadataClient& client, uint32_t rules,
-                                       const std::shared_ptr<StopSignal>& signal) {
-  pb::Operation get;
-  get.mutable_get_cluster_state()->set_brief(true);
-  const auto result = Execute(client, kSystemGroup, std::move(get), {.signal = signal});
-  if (IsUnformatted(result.status())) return false;
-  if (!result.ok()) return result.status();
-  return result->cluster_state().rules() >= rules;
-}
-
 }  // namespace openefs::control

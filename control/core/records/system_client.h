@@ -40,9 +40,4 @@ inline bool IsUnformatted(const absl::Status& status) {
   return metadata::RefusalOf(status) == pb::FS_NOENT;
 }
 
-// Whether the system group has reached a feature version, which must be 29 or later.
-absl::StatusOr<bool> HasFeatureVersion(
-    metadata::MetadataClient& client, uint32_t rules,
-    const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>());
-
 }  // namespace openefs::control

@@ -154,9 +154,7 @@ bool IsServedAtHostAddresses(Draft& draft, const pb::EfsFileSystem& file_system)
   if (metadata::IsCreatedByUser(file_system)) return false;
   const auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings());
   if (settings && settings->first_file_system_closed()) return false;
-  // The mount paths of release 4417d8a obey security groups once there are mount targets.
-  return file_system.mount_targets() == 0 ||
-         draft.FindText(efs_keys::FirstFileSystem()) == file_system.id();
+  return draft.FindText(efs_keys::FirstFileSystem()) == file_system.id();
 }
 
 pb::AccessRules PolicyRulesOf(const pb::EfsFileSystem& file_system, const std::string& region) {

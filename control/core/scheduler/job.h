@@ -64,9 +64,6 @@ class Job {
   virtual int64_t interval_ms() const = 0;                            // between rounds
   virtual int64_t idle_interval_ms() const { return interval_ms(); }  // while there is nothing
 
-  // The job has no round before the system group has this feature version, which is 29 or later.
-  // 0: it works with any. Other groups follow later, and until then refuse with FS_NOTSUPP.
-  virtual uint32_t needed_rules() const { return 0; }
   // False: the state shows that there is nothing to do, so nobody needs the lease.
   virtual bool HasWork(const pb::ClusterState&) const { return true; }
   // For a job that clients may be waiting for: another process takes over after so long.

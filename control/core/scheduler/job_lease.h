@@ -2,7 +2,7 @@
 //
 // The holder of the lease "JOB" leads. While it needs workers it also holds "JOB/0", and every
 // process that sees this takes one of "JOB/1", "JOB/2" and so on. The slots that are held define
-// the partitions. A leader of an older release never holds "JOB/0", and so does all the work.
+// the partitions.
 #pragma once
 
 #include <bitset>

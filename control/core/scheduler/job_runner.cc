@@ -87,7 +87,7 @@ void JobRunner::RunRound(Scheduled& scheduled, const metadata::ClusterStatePtr& 
   context.concurrent = true;
   if (held.ok()) context.partition = **held;
   const absl::StatusOr<RoundEnd> round =
-      held.ok() ? RunIfUpgraded(scheduled, context) : absl::StatusOr<RoundEnd>(held.status());
+      held.ok() ? scheduled.job->RunRound(context) : absl::StatusOr<RoundEnd>(held.status());
   scheduled.rounds->Add();
   if (!round.ok() && !signal_->Stopped()) {
     scheduled.failures->Add();
@@ -95,17 +95,6 @@ void JobRunner::RunRound(Scheduled& scheduled, const metadata::ClusterStatePtr& 
         {{"job", scheduled.job->name()}, {"error", round.status().ToString()}});
   }
   scheduled.due_ms = clock_->MonotonicMs() + DelayAfter(scheduled, round);
-}
-
-absl::StatusOr<RoundEnd> JobRunner::RunIfUpgraded(Scheduled& scheduled, JobContext& context) {
-  const uint32_t needed = scheduled.job->needed_rules();
-  if (scheduled.reached_rules < needed) {
-    OPENEFS_ASSIGN_OR_RETURN(const bool is_upgraded,
-                             HasFeatureVersion(context.metadata, needed, context.signal));
-    if (!is_upgraded) return RoundEnd::kIdle;
-    scheduled.reached_rules = needed;
-  }
-  return scheduled.job->RunRound(context);
 }
 
 int64_t JobRunner::DelayAfter(Scheduled& scheduled, const absl::StatusOr<RoundEnd>& round) const {

@@ -50,15 +50,13 @@ class JobRunner {
     metrics::Counter* failures;
     metrics::Counter* items;
     metrics::Gauge* leading;
-    int64_t due_ms = 0;          // monotonic
-    uint32_t reached_rules = 0;  // the system group has at least this feature version
+    int64_t due_ms = 0;  // monotonic
     Backoff backoff = {0, 0};
   };
 
   Scheduled Schedule(std::unique_ptr<Job> job) const;
   void Loop(Scheduled& scheduled);
   void RunRound(Scheduled& scheduled, const metadata::ClusterStatePtr& cluster);
-  static absl::StatusOr<RoundEnd> RunIfUpgraded(Scheduled& scheduled, JobContext& context);
   int64_t DelayAfter(Scheduled& scheduled, const absl::StatusOr<RoundEnd>& round) const;
 
   // Constant.

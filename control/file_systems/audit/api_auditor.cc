@@ -15,7 +15,7 @@ void CountDroppedAuditEvent(const char* reason) {
       .Add();
 }
 
-// The server's own log does not depend on the feature version or on a quorum.
+// The server's own log does not depend on a quorum.
 void LogAuditRecord(const AuditRecord& record, const std::string& result) {
   const auto append_id = [](std::string* ids, const auto& resource) {
     *ids += ResourceIdOfArn(resource.first);

@@ -20,13 +20,8 @@ constexpr size_t kAuditRecordDepth = 64;  // a record nests a request, which has
 absl::StatusOr<pb::OperationResult> RunAuditOperation(metadata::MetadataClient& client,
                                                       pb::Operation operation, int64_t patience_ms,
                                                       std::shared_ptr<StopSignal> signal) {
-  auto result = Execute(client, kSystemGroup, std::move(operation),
-                        {.signal = std::move(signal), .timeout_ms = patience_ms});
-  // A leader of an earlier release takes the operation for a malformed one.
-  if (absl::IsInvalidArgument(result.status()) || metadata::NeedsUpgrade(result.status())) {
-    return absl::UnimplementedError("The audit log needs `openefs cluster upgrade` first.");
-  }
-  return result;
+  return Execute(client, kSystemGroup, std::move(operation),
+                 {.signal = std::move(signal), .timeout_ms = patience_ms});
 }
 
 absl::StatusOr<json::object> DecodeAuditEvent(const pb::AuditEvent& event) {

@@ -19,8 +19,7 @@ namespace openefs::control {
 // Outlasts a slow disk. No call or command fails because of its event.
 inline constexpr int64_t kAuditPatienceMs = 2'000;
 
-// UNAVAILABLE: no answer came in time, but the event may still be stored. UNIMPLEMENTED: the
-// feature version has no audit log.
+// UNAVAILABLE: no answer came in time, but the event may still be stored.
 absl::Status WriteAuditRecord(metadata::MetadataClient& client, const AuditRecord& record,
                               int64_t patience_ms = kAuditPatienceMs,
                               std::shared_ptr<StopSignal> signal = std::make_shared<StopSignal>());

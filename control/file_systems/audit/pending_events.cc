@@ -17,8 +17,6 @@ namespace {
 
 constexpr char kPendingAuditSuffix[] = ".audit-event";
 constexpr int64_t kPendingAuditRetryMs = 1'000;
-// The feature version has no audit log until an operator finalizes the upgrade.
-constexpr int64_t kPendingAuditUpgradeRetryMs = 60'000;
 
 std::vector<std::filesystem::path> ListPendingAuditEvents(const std::string& data_dir) {
   std::vector<std::filesystem::path> files;
@@ -49,7 +47,6 @@ int64_t DeliverPendingAuditEvents(metadata::MetadataClient& client, const std::s
           {{"file", file.string()}, {"status", stored.ToString()}});
       continue;
     }
-    if (absl::IsUnimplemented(stored)) return kPendingAuditUpgradeRetryMs;
     if (!stored.ok()) return kPendingAuditRetryMs;
     std::error_code ignored;
     std::filesystem::remove(file, ignored);

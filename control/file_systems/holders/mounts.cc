@@ -7,9 +7,6 @@
 #include "common/stop_signal.h"
 #include "control/core/records/system_client.h"
 #include "control/file_systems/holders/clients.h"
-#include "metadata/client/legacy_paths.h"
-#include "metadata/client/refusal.h"
-#include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {
@@ -35,12 +32,7 @@ Leases JudgeLease(const pb::Holder& holder, const pb::EfsFileSystem& file_system
 
 absl::StatusOr<Leases> FindLeases(metadata::MetadataClient& client,
                                   const pb::EfsFileSystem& file_system, uint64_t now_ms) {
-  // A mount of SERVER:/fs-ID has the lease of "/".
-  const bool has_path = metadata::HasLegacyName(file_system.fs_id(), file_system.id());
-  Leases found = has_path ? Leases::kUnclear : Leases::kNone;
-  OPENEFS_ASSIGN_OR_RETURN(const bool lists_clients,
-                           HasFeatureVersion(client, metadata::kRulesListedHolders));
-  if (!lists_clients) return Leases::kUnclear;
+  Leases found = Leases::kNone;
   for (uint64_t after = 0;;) {
     const auto page = ListNfsClients(client, file_system.fs_id(), after, kClientsPerPage);
     if (absl::IsNotFound(page.status())) return found;
@@ -56,7 +48,6 @@ absl::StatusOr<bool> HasConnection(metadata::MetadataClient& client, FileSystemI
   pb::Operation list;
   list.mutable_list_front_ends()->set_without_clients(true);
   const absl::StatusOr<pb::OperationResult> listed = Execute(client, kSystemGroup, list);
-  if (metadata::NeedsUpgrade(listed.status())) return false;  // this leader keeps no list
   if (!listed.ok()) return listed.status();
   return std::ranges::any_of(listed->front_ends().front_ends(), [&](const pb::FrontEnd& front_end) {
     return std::ranges::count(front_end.mounted_file_systems(), id) > 0;

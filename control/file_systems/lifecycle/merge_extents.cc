@@ -208,8 +208,6 @@ absl::StatusOr<RoundEnd> MergeExtentsJob::MergeGroup(JobContext& context, GroupW
     *merges.add_scans() = scan->second;
   }
   OPENEFS_ASSIGN_OR_RETURN(pb::OperationResult listed, execute(list));
-  // A group below feature version 29 gives all its work to whoever asks.
-  if (!listed.merges().divided() && context.partition.index != 0) return RoundEnd::kIdle;
   OPENEFS_ASSIGN_OR_RETURN(const RoundEnd merged,
                            WorkOff(context, work, listed.mutable_merges(), work.merges));
   work.merges_were_idle |= merged == RoundEnd::kIdle;
@@ -243,11 +241,9 @@ absl::StatusOr<RoundEnd> MergeExtentsJob::WorkOff(JobContext& context, GroupWork
   std::vector<Rewrite> rewrites = TakeRewrites(context.cluster->map(), *listed);
   // One file that clients are changing is the work of one node.
   const bool is_one_busy_file = listed->scan().busy() && pass.scans.size() == 1;
-  if (listed->divided() && rewrites.size() >= kRunsWorthSharing && !is_one_busy_file)
-    has_backlog_ = true;
-  OPENEFS_ASSIGN_OR_RETURN(
-      const Rewritten rewritten,
-      RewriteRuns(context, work.group, std::move(rewrites), {.divided = listed->divided()}));
+  if (rewrites.size() >= kRunsWorthSharing && !is_one_busy_file) has_backlog_ = true;
+  OPENEFS_ASSIGN_OR_RETURN(const Rewritten rewritten,
+                           RewriteRuns(context, work.group, std::move(rewrites), {}));
   const int64_t now_ms = context.clock.MonotonicMs();
   work.window.Note(rewritten.bytes, now_ms - began_ms);
   if (rewritten.bytes > 0) {

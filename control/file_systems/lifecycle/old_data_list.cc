@@ -26,10 +26,9 @@ absl::StatusOr<OldDataStep> RewriteOldData(JobContext& context, GroupId group,
   for (const pb::TrackExtents& track : runs.track())
     OPENEFS_RETURN_IF_ERROR(TrackRows(context, group, track));
   step.found = !rewrites.empty() || !runs.track().empty() || runs.skipped();
-  step.has_more = runs.divided() && !rewrites.empty() && !step.after.empty();
-  const RewriteOptions options = {.old_data = true, .divided = runs.divided()};
+  step.has_more = !rewrites.empty() && !step.after.empty();
   OPENEFS_ASSIGN_OR_RETURN(const Rewritten rewritten,
-                           RewriteRuns(context, group, std::move(rewrites), options));
+                           RewriteRuns(context, group, std::move(rewrites), {.old_data = true}));
   step.bytes = rewritten.bytes;
   return step;
 }

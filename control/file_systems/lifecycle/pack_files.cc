@@ -18,7 +18,6 @@
 #include "control/core/scheduler/queued_job.h"
 #include "control/file_systems/lifecycle/jobs.h"
 #include "datastore/codes/code_table.h"
-#include "metadata/contract/features.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -143,7 +142,6 @@ class PackFilesJob final : public QueuedJob {
   int64_t idle_interval_ms() const override {
     return std::min(ScaledWaitMs(kPackRetryMs), kPackSpacePollMs);
   }
-  uint32_t needed_rules() const override { return metadata::kRulesPacking; }
   bool is_partitioned() const override { return true; }
   bool NeedsWorkers() const override { return needs_workers_; }
 
@@ -196,9 +194,8 @@ class PackFilesJob final : public QueuedJob {
     // Other checks report groups and data nodes that are away or full.
     if (absl::IsUnavailable(outcome.status())) return soon;
     if (absl::IsResourceExhausted(outcome.status())) return Requeue::After(poll_ms_);
-    // An upgrade reaches the groups one after another. FS_INVAL would be a fault of this job.
+    // FS_INVAL would be a fault of this job.
     const std::optional<pb::FsError> refusal = metadata::RefusalOf(outcome.status());
-    if (refusal == pb::FS_NOTSUPP) return Requeue::After(poll_ms_);
     if (refusal.has_value() && refusal != pb::FS_INVAL) return soon;
     if (!outcome.ok()) return outcome.status();
     if (*outcome == ShardPacker::Outcome::kRetry) return soon;

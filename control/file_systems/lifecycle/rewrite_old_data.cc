@@ -160,8 +160,6 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
   const bool is_in_transfer = metadata::RefusalOf(listed.status()) == pb::FS_GRACE;
   if (is_in_transfer) return RoundEnd::kDone;
   if (!listed.ok()) return listed.status();
-  // A group below feature version 29 gives all its work to whoever asks.
-  if (!leads && !listed->merges().divided()) return RoundEnd::kIdle;
   OPENEFS_ASSIGN_OR_RETURN(
       const uint64_t bytes,
       RewriteListed(context, group, std::move(*listed->mutable_merges()), *home, &change));

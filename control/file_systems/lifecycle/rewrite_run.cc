@@ -147,7 +147,7 @@ class Rewriting {
   void Add(Rewrite& rewrite) {
     BlobParts parts = PartsOf(rewrite.run.plan());
     if (!IsReadable(context_, parts)) return;
-    if (!options_.divided || filler_.Add(rewrite.run, PoolOf(rewrite))) tasks_.emplace_back();
+    if (filler_.Add(rewrite.run, PoolOf(rewrite))) tasks_.emplace_back();
     tasks_.back().runs.push_back({&rewrite, std::move(parts)});
     ++tasks_.back().unread;
   }
@@ -158,10 +158,6 @@ class Rewriting {
       std::erase_if(tasks_, [](const Task& task) { return task.in_bucket; });
     for (size_t i = 0; i < tasks_.size(); ++i) {
       for (Source& source : tasks_[i].runs) Read(i, source, source.parts.begin());
-    }
-    if (!calls_.Finish()) return absl::CancelledError("stopping");
-    for (size_t i = 0; i < tasks_.size() && !options_.divided; ++i) {
-      if (!FollowsInFile(i)) Commit(i, 0);
     }
     if (!calls_.Finish()) return absl::CancelledError("stopping");
     for (const auto& [fs, violation] : violations_) StopRewrites(context_, fs, violation);
@@ -201,11 +197,6 @@ class Rewriting {
             !CheckHeadroom(map, pool).ok());
   }
 
-  bool FollowsInFile(size_t i) const {
-    return !options_.divided && i > 0 && i < tasks_.size() &&
-           tasks_[i].first().run.key() == tasks_[i - 1].first().run.key();
-  }
-
   void Read(size_t i, Source& source, BlobParts::iterator next) {
     if (next == source.parts.end()) {
       if (--tasks_[i].unread == 0) Write(i);
@@ -235,7 +226,7 @@ class Rewriting {
     const auto then = [this, i](absl::StatusOr<datastore::WrittenBlob> written) {
       if (!written.ok()) return failure_.Update(written.status());
       tasks_[i].blob = *written;
-      if (options_.divided) Commit(i, 0);
+      Commit(i);
     };
     context_.blobs.Write(
         {Buffer::FromString(std::move(bytes))},
@@ -243,14 +234,9 @@ class Rewriting {
         calls_.Expect(then));
   }
 
-  // Unless the list is divided, the runs of one file are committed in order. They are all as of one
-  // generation of its data. Each commit that is taken makes a new one, so a run may expect as many
-  // more as were seen to be `taken` before it. After a client's write the file is further than that
-  // for good: the remaining blobs are judged by their source, or refused and collected.
-  void Commit(size_t i, uint64_t taken) {
-    if (!tasks_[i].blob.has_value()) return CommitNext(i, taken);
-    const auto then = [this, i,
-                       taken](absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> answer) {
+  // The runs of a file may be committed in any order, since each is judged by its source.
+  void Commit(size_t i) {
+    const auto then = [this, i](absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> answer) {
       if (!answer.ok()) return failure_.Update(answer.status());
       const Task& task = tasks_[i];
       rewritten_.offered.insert(task.first().run.key());
@@ -265,16 +251,11 @@ class Rewriting {
         ++kept;
       }
       context_.items.Add(kept);
-      CommitNext(i, taken + kept);
     };
-    context_.metadata.Execute(CommitOf(tasks_[i], taken), calls_.Expect(then));
+    context_.metadata.Execute(CommitOf(tasks_[i]), calls_.Expect(then));
   }
 
-  void CommitNext(size_t i, uint64_t taken) {
-    if (FollowsInFile(i + 1)) Commit(i + 1, taken);
-  }
-
-  std::unique_ptr<pb::SegmentRequest> CommitOf(Task& task, uint64_t taken) const {
+  std::unique_ptr<pb::SegmentRequest> CommitOf(const Task& task) const {
     auto request = std::make_unique<pb::SegmentRequest>();
     request->set_group(group_);
     pb::NewBlob blob;
@@ -284,8 +265,7 @@ class Rewriting {
     blob.set_membership(task.blob->membership);
     uint32_t part_offset = 0;
     for (const Source& source : task.runs) {
-      pb::MergesResult::Merge& run = source.rewrite->run;
-      run.set_data_generation(run.data_generation() + taken);
+      const pb::MergesResult::Merge& run = source.rewrite->run;
       pb::Operation& commit = *request->add_operations();
       commit = metadata::CommitOfRewrite(run, &blob, options_.old_data);
       if (task.runs.size() == 1) break;

@@ -30,7 +30,6 @@ absl::Status TrackRows(JobContext& context, GroupId group, const pb::TrackExtent
 
 struct RewriteOptions {
   bool old_data = false;  // the list is of LIST_OLD_DATA
-  bool divided = false;   // as the list says. Its runs may also share blobs (wide_blobs.h)
 };
 
 struct Rewritten {
@@ -38,9 +37,9 @@ struct Rewritten {
   std::set<std::string> offered;  // keys with a blob that was taken, or refused after a change
 };
 
-// Runs as a list gave them, in that order; all are under way at once. Runs that fail are logged and
-// left for a later list, and so are those for a colder class while its data nodes are not all
-// there. CANCELLED is the only error.
+// Runs as a list gave them, in that order; all are under way at once, and adjacent ones may share a
+// blob (wide_blobs.h). Runs that fail are logged and left for a later list, and so are those for a
+// colder class while its data nodes are not all there. CANCELLED is the only error.
 absl::StatusOr<Rewritten> RewriteRuns(JobContext& context, GroupId group,
                                       std::vector<Rewrite> rewrites, RewriteOptions options);
 

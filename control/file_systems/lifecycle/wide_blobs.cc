@@ -39,7 +39,7 @@ bool BlobFiller::Add(const pb::MergesResult::Merge& run, const Pool& pool) {
 
 int RunsOfFilledBlobs(const pb::ClusterMap& map, const std::string& zone,
                       const pb::MergesResult& list, int count) {
-  if (count == 0 || !list.divided() || !list.merges(count - 1).has_plan()) return count;
+  if (count == 0 || !list.merges(count - 1).has_plan()) return count;
   int first = count - 1;
   while (first > 0 && list.merges(first - 1).key() == list.merges(first).key()) --first;
   BlobFiller filler(map);

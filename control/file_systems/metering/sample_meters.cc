@@ -160,7 +160,6 @@ absl::StatusOr<RoundEnd> SampleMetersJob::Sample(JobContext& context) {
   if (due.empty()) return RoundEnd::kIdle;
   const auto recorded = Execute(context.metadata, sampled_, SampleOf(due),
                                 {.signal = context.signal, .timeout_ms = kSamplePatienceMs});
-  if (metadata::NeedsUpgrade(recorded.status())) return RoundEnd::kIdle;
   if (!recorded.ok()) {  // no error of the round: the runner's pause would end all groups' gauges
     Log(LogLevel::kWarning, "control.meters_not_sampled",
         {{"group", sampled_}, {"error", recorded.status().ToString()}});

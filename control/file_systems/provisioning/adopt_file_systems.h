@@ -15,7 +15,7 @@ absl::Status AdoptFileSystem(metadata::RecordStore& records, const pb::FileSyste
 // Once in a cluster's life: the oldest of them is noted as the cluster's first file system, which
 // front-ends serve at the addresses that they are configured with, and from then on this does
 // nothing. Done again after a failure it goes on. `file_systems` have ids as names. Statuses are
-// those of the record store; FAILED_PRECONDITION: the group's rules are older than records.
+// those of the record store.
 absl::Status AdoptFileSystems(metadata::RecordStore& records,
                               const std::vector<pb::FileSystem>& file_systems);
 

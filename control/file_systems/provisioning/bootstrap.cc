@@ -11,6 +11,7 @@
 #include "common/assign_or_return.h"
 #include "common/clock.h"
 #include "common/random.h"
+#include "common/return_if_error.h"
 #include "common/shards.h"
 #include "control/cluster/repair/define_groups.h"
 #include "control/core/records/system_client.h"
@@ -114,9 +115,7 @@ absl::StatusOr<pb::FileSystem> Bootstrap(metadata::MetadataClient& client,
   absl::StatusOr<pb::FileSystem> first = Namespaces(&client).Make(oldest->name());
   // Of a store with more than one it may not be known which of them were made by the API.
   if (!first.ok() || state->file_systems_size() > 1) return first;
-  const absl::Status adopted = AdoptFileSystems(records, {*first});
-  // A store of an earlier build has no records before `openefs cluster upgrade`.
-  if (!adopted.ok() && !metadata::NeedsUpgrade(adopted)) return adopted;
+  OPENEFS_RETURN_IF_ERROR(AdoptFileSystems(records, {*first}));
   return first;
 }
 

@@ -13,7 +13,7 @@
 
 namespace openefs::control {
 
-// Its mount targets keep working. Front-ends before kRulesClosedFirstFileSystem ignore it.
+// Its mount targets keep working.
 void SetFirstFileSystemClosed(Draft& draft, bool closed);
 
 // The ids of those that an anonymous client can mount from an address that nobody has named. It

@@ -223,8 +223,6 @@ absl::StatusOr<RoundEnd> SettleFileSystemsJob::RunRound(JobContext& context) {
   const absl::Status followed = Follow(records);
   if (!followed.ok()) return followed;
   const absl::Status adopted = AdoptMissing(context, records);
-  // Rules that are older than records: there is nothing to settle before `openefs cluster upgrade`.
-  if (metadata::NeedsUpgrade(adopted)) return RoundEnd::kIdle;
   if (!adopted.ok()) return adopted;
   Namespaces namespaces(&context.metadata, context.signal, context.cluster);
   absl::Status failure;  // one that cannot be settled holds up no other

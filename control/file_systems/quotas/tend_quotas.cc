@@ -182,8 +182,7 @@ absl::StatusOr<Requeue> TendQuotasJob::VisitAndSchedule(JobContext& context,
   const absl::StatusOr<int64_t> visit = guard.Run([&] { return Visit(context, tended); });
   // Other checks report silent groups, and file systems come and go.
   const absl::Status& status = visit.status();
-  if (!absl::IsUnavailable(status) && !absl::IsNotFound(status) && !absl::IsUnimplemented(status))
-    OPENEFS_RETURN_IF_ERROR(status);
+  if (!absl::IsUnavailable(status) && !absl::IsNotFound(status)) OPENEFS_RETURN_IF_ERROR(status);
   const int64_t longest_ms = visit.value_or(kQuotaSurveyMs);
   if (longest_ms > 0) return Requeue::After(std::min(longest_ms, tended.pause.NextMs()));
   tended.pause.Reset();

@@ -25,7 +25,6 @@
 #include "control/file_systems/transfer/lost_files.h"
 #include "control/file_systems/transfer/restore.h"
 #include "control/file_systems/transfer/transfer.h"
-#include "metadata/contract/features.h"
 #include "metadata/contract/lost_data.h"
 #include "proto/efs_keys.h"
 
@@ -172,6 +171,7 @@ class DestinationStep {
     if (!response.ok()) return response.status();
     auto offer = ParseSyncOffer(*response);
     if (!offer.ok()) return offer;
+    if (!offer->diverged() && !offer->has_home_settings()) return OutdatedPeer("source");
     if (!AreValidDefaultQuotas(offer->home_settings().default_quotas()))
       return absl::InvalidArgumentError("The peer sent malformed default quotas.");
     // A peer must not make clients see a snapshot of its choice.
@@ -229,8 +229,7 @@ class DestinationStep {
       sync.set_snapshot_ms(start_ms_ - offer->age_ms());
       sync.set_base(base->number());
       *sync.mutable_base_lost() = base->lost();
-      sync.clear_home_settings();
-      if (offer->has_home_settings()) *sync.mutable_home_settings() = offer->home_settings();
+      *sync.mutable_home_settings() = offer->home_settings();
       replication_.mutable_status()->set_syncing(true);
       auto& progress = *replication_.mutable_status()->mutable_progress();
       progress.Clear();
@@ -305,14 +304,13 @@ class DestinationStep {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<pb::ChangeBatch> Fetch(uint32_t shard, const std::string& after,
-                                        bool allow_lost) const {
+  absl::StatusOr<pb::ChangeBatch> Fetch(uint32_t shard, const std::string& after) const {
     pb::PeerRequest request;
     request.mutable_read()->set_sequence(state().sequence());
     request.mutable_read()->set_shard(shard);
     request.mutable_read()->set_after(after);
     request.mutable_read()->set_snapshot(state().sync().snapshot().id());
-    request.mutable_read()->set_allow_lost(allow_lost);
+    request.mutable_read()->set_allow_lost(true);
     *request.mutable_read()->mutable_retry() = state().sync().base_lost().ranges();
     const auto response = Call(std::move(request));
     if (!response.ok()) return response.status();
@@ -339,7 +337,6 @@ class DestinationStep {
 
   // Fetches each batch while another thread applies the one before. True: all shards are complete.
   absl::StatusOr<bool> Pull(std::vector<ShardPosition> positions) {
-    OPENEFS_ASSIGN_OR_RETURN(const uint32_t version, shards_.FeatureVersion());
     const auto& progress = replication_.status().progress();
     TransferRoom room(
         {services_.metadata, services_.signal, services_.cluster, services_.survey_disks},
@@ -349,7 +346,7 @@ class DestinationStep {
     for (uint32_t shard = 0; shard < positions.size(); ++shard) {
       ShardPosition& position = positions[shard];
       while (!position.complete && (!applying.valid() || ElapsedMs() < kSyncStepMs)) {
-        auto batch = Fetch(shard, position.after, version >= metadata::kRulesFencedCopies);
+        auto batch = Fetch(shard, position.after);
         if (applying.valid()) OPENEFS_RETURN_IF_ERROR(applying.get());
         if (!batch.ok()) return batch.status();
         position = {batch->next(), batch->last()};

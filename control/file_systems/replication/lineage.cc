@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/cord.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "control/file_systems/replication/configuration.h"
@@ -14,8 +13,6 @@ namespace openefs::control {
 namespace {
 
 constexpr char kSupersededPayload[] = "openefs/superseded-sync";
-// Release 7d5d84a7 sends no reason, and looks for these words. They must stay as they are.
-constexpr char kSupersededText[] = "The source has begun another sync.";
 
 absl::Status MarkSuperseded(absl::Status status) {
   status.SetPayload(kSupersededPayload, absl::Cord());
@@ -27,7 +24,6 @@ std::string ResumeCommand(const pb::EfsReplication& replication) {
 }
 
 pb::EfsReplication::Pause* PauseOf(pb::EfsReplication& side) {
-  if (side.source().has_pause()) return side.mutable_source()->mutable_pause();
   return side.destination().has_pause() ? side.mutable_destination()->mutable_pause() : nullptr;
 }
 
@@ -61,23 +57,23 @@ ReplicaContent ContentOfReplica(const pb::EfsReplication& replication,
   return {*pin, pin->uuid(), is_first_sync && knows_shards && knows_pin};
 }
 
-// A source of release 7d5d84a7 can show it only by its choice of the base.
+// An offer that release 7d5d84a7 has stored shows it only by its base.
 bool DescendsFrom(const pb::SyncOffer& offer, const ReplicaContent& content) {
   return content.pin.has_value() &&
          (offer.ancestor() == content.pin->uuid() || offer.base() == content.pin->uuid());
 }
 
-absl::Status SupersededSync() { return MarkSuperseded(absl::NotFoundError(kSupersededText)); }
+absl::Status SupersededSync() {
+  return MarkSuperseded(absl::NotFoundError("The source has begun another sync."));
+}
 
 bool IsSupersededSync(const absl::Status& status) {
   return status.GetPayload(kSupersededPayload).has_value();
 }
 
 absl::Status NotFoundAtPeer(const std::string& reason, const std::string& message) {
-  const bool is_superseded =
-      reason.empty() ? absl::EndsWith(message, kSupersededText) : reason == kSupersededReason;
   const absl::Status error = absl::NotFoundError(message);
-  return is_superseded ? MarkSuperseded(error) : error;
+  return reason == kSupersededReason ? MarkSuperseded(error) : error;
 }
 
 absl::Status DivergedReplica(const pb::EfsReplication& replication, const ReplicaContent& content) {
@@ -99,14 +95,6 @@ absl::Status OvertakenReplica(const pb::EfsReplication& replication) {
                    "delete the replication with "
                    "--local-only. After a recovery, run ",
                    ResumeCommand(replication), "."));
-}
-
-absl::Status DivergedSource(const pb::EfsReplication& replication) {
-  return absl::FailedPreconditionError(
-      absl::StrCat("The replica may have newer data than its source. Fail over to use that data, "
-                   "or take a snapshot of "
-                   "the replica and then run ",
-                   ResumeCommand(replication), " at the source."));
 }
 
 uint64_t KnownSequence(const pb::EfsReplication& replication) {

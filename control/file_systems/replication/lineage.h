@@ -38,8 +38,6 @@ absl::Status NotFoundAtPeer(const std::string& reason, const std::string& messag
 // Why a destination pauses, for users.
 absl::Status DivergedReplica(const pb::EfsReplication& replication, const ReplicaContent& content);
 absl::Status OvertakenReplica(const pb::EfsReplication& replication);
-// Why a source refuses a destination of release 7d5d84a7, which would not pause by itself.
-absl::Status DivergedSource(const pb::EfsReplication& replication);
 
 // For PeerRequest.sequence.
 uint64_t KnownSequence(const pb::EfsReplication& replication);

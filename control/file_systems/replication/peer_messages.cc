@@ -55,6 +55,11 @@ bool HasFewFields(CodedInputStream& input, uint32_t max_fields, uint32_t nested)
 
 }  // namespace
 
+absl::Status OutdatedPeer(const std::string& side) {
+  return absl::FailedPreconditionError(
+      "The " + side + "'s cluster runs a release before 0.3.0. Syncs go on once it is upgraded.");
+}
+
 absl::StatusOr<pb::PeerRequest> ParsePeerRequest(const std::string& bytes) {
   pb::PeerRequest request;
   if (!ParseSmall(bytes, &request) || request.begin_sync().bases_size() > kMaxSyncBases)

@@ -23,4 +23,7 @@ absl::StatusOr<pb::SyncOffer> ParseSyncOffer(const std::string& bytes);
 // The batch must continue at `after` and advance. Transfer::Write validates its rows.
 absl::StatusOr<pb::ChangeBatch> ParseSyncBatch(const std::string& bytes, const std::string& after);
 
+// FAILED_PRECONDITION for a message that lacks what 0.3.0 sends. `side` is the sender's.
+absl::Status OutdatedPeer(const std::string& side);
+
 }  // namespace openefs::control

@@ -42,7 +42,6 @@ absl::StatusOr<pb::AccessRules> AccessRulesToOffer(metadata::RecordStore& record
 
 void InheritOfferedAccess(Draft& draft, const pb::EfsReplication& replication,
                           const pb::SyncOffer& offer) {
-  if (!offer.has_access_rules()) return;  // the source runs release 7d5d84a7
   const std::string key = efs_keys::FileSystem(replication.account(), replication.file_system());
   auto replica = draft.Find<pb::EfsFileSystem>(key);
   if (!replica) return;

@@ -20,7 +20,6 @@
 #include "control/file_systems/replication/replica_homes.h"
 #include "control/file_systems/snapshots/retention.h"
 #include "control/file_systems/transfer/read_changes.h"
-#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -45,18 +44,20 @@ class SyncSource {
         owner_(owner),
         records_(&services.metadata, services.signal),
         catalog_(&services.metadata, services.signal, replication_.account(),
-                 replication_.file_system()),
-        shards_(&services.metadata, services.signal, owner.fs_id()) {}
+                 replication_.file_system()) {}
 
   absl::StatusOr<std::string> Begin(const pb::PeerRequest::BeginSync& request) {
+    if (!request.has_current()) return OutdatedPeer("destination");
     const auto now_ms = ClusterTimeMs(services_.metadata, services_.signal);
     if (!now_ms.ok()) return now_ms.status();
     if (request.sequence() > current().offer().sequence()) {
-      const std::optional<pb::SharedSnapshot> replaced = ReplacedState(request);
-      OPENEFS_ASSIGN_OR_RETURN(const SyncAncestor ancestor,
-                               FindAncestor(replaced.value_or(pb::SharedSnapshot())));
-      if (replaced.has_value() && ancestor.id.empty() && !MayDiverge(request, *replaced))
-        return Refuse(request, *replaced);
+      OPENEFS_ASSIGN_OR_RETURN(const SyncAncestor ancestor, FindAncestor(request.current()));
+      const bool is_first = request.current().id().empty();
+      if (!is_first && ancestor.id.empty() && !request.may_diverge()) {
+        pb::SyncOffer refusal;
+        refusal.set_diverged(true);
+        return refusal.SerializeAsString();
+      }
       OPENEFS_RETURN_IF_ERROR(MakeOffer(request, ancestor));
     }
     if (!IsCurrent(request.sequence())) return SupersededSync();
@@ -65,13 +66,11 @@ class SyncSource {
     pb::SyncOffer offer = current().offer();
     offer.set_age_ms(ElapsedSinceMs(offer.snapshot().created_ms(), *now_ms));
     *offer.mutable_home_settings() = HomeSettingsOf(owner_);
-    if (request.wants_access_rules()) {
-      OPENEFS_ASSIGN_OR_RETURN(*offer.mutable_access_rules(),
-                               AccessRulesToOffer(records_, replication_, owner_));
-      // A destination that would accept any source port admits none of the source's clients.
-      if (offer.access_rules().privileged_ports() && !request.knows_source_ports())
-        CopyAdmittedClients({}, *offer.mutable_access_rules());
-    }
+    OPENEFS_ASSIGN_OR_RETURN(*offer.mutable_access_rules(),
+                             AccessRulesToOffer(records_, replication_, owner_));
+    // A destination that would accept any source port admits none of the source's clients.
+    if (offer.access_rules().privileged_ports() && !request.knows_source_ports())
+      CopyAdmittedClients({}, *offer.mutable_access_rules());
     return offer.SerializeAsString();
   }
 
@@ -82,19 +81,16 @@ class SyncSource {
       return SupersededSync();
     const auto context = services_.WithDataOf(owner_);
     if (!context.ok()) return context.status();
-    // Below that version an older control node, which retries nothing, may serve the next sync.
-    OPENEFS_ASSIGN_OR_RETURN(const uint32_t version, shards_.FeatureVersion());
-    const auto batch = ReadChanges(
-        *context, {.shard = request.shard(),
-                   .from = current().from(),
-                   .to = current().to(),
-                   .after = request.after(),
-                   .max_rows = kSyncBatchRows,
-                   .max_data_bytes = kSyncBatchDataBytes,
-                   .from_id = offer.base(),
-                   .to_id = offer.snapshot().id(),
-                   .allow_lost = request.allow_lost() && version >= metadata::kRulesFencedCopies,
-                   .retry = request.retry()});
+    const auto batch = ReadChanges(*context, {.shard = request.shard(),
+                                              .from = current().from(),
+                                              .to = current().to(),
+                                              .after = request.after(),
+                                              .max_rows = kSyncBatchRows,
+                                              .max_data_bytes = kSyncBatchDataBytes,
+                                              .from_id = offer.base(),
+                                              .to_id = offer.snapshot().id(),
+                                              .allow_lost = request.allow_lost(),
+                                              .retry = request.retry()});
     if (!batch.ok()) return batch.status();
     return batch->SerializeAsString();
   }
@@ -106,7 +102,7 @@ class SyncSource {
       pb::SyncStatus& status = *replication_.mutable_status();
       status.set_enabled(report.enabled());
       status.set_syncing(report.syncing());
-      status.set_paused(report.paused() || (current().has_pause() && !current().pause().resumed()));
+      status.set_paused(report.paused());
       status.set_refused(report.refused());
       *status.mutable_lost() = report.lost();
       *status.mutable_progress() = report.progress();
@@ -146,39 +142,6 @@ class SyncSource {
     });
   }
 
-  // What the sync replaces. Without a value: it is the first. A destination of release 7d5d84a7
-  // does not say, but shows its newest base; if it sends none, the result matches no snapshot.
-  std::optional<pb::SharedSnapshot> ReplacedState(const pb::PeerRequest::BeginSync& request) const {
-    if (request.has_current())
-      return request.current().id().empty() ? std::nullopt : std::optional(request.current());
-    const auto newest = request.bases().empty() ? pb::SharedSnapshot() : request.bases(0);
-    const bool has_synced =
-        LastSyncMs(replication_) != 0 ||
-        (request.sequence() > 1 && newest.created_ms() >= replication_.created_ms());
-    return has_synced ? std::optional(newest) : std::nullopt;
-  }
-
-  bool MayDiverge(const pb::PeerRequest::BeginSync& request,
-                  const pb::SharedSnapshot& replaced) const {
-    if (request.has_current()) return request.may_diverge();
-    return current().pause().resumed() && current().pause().state() == replaced.id();
-  }
-
-  absl::StatusOr<std::string> Refuse(const pb::PeerRequest::BeginSync& request,
-                                     const pb::SharedSnapshot& replaced) {
-    if (request.has_current()) {
-      pb::SyncOffer refusal;
-      refusal.set_diverged(true);
-      return refusal.SerializeAsString();
-    }
-    OPENEFS_RETURN_IF_ERROR(Update([&](Draft&) {
-      auto& pause = *replication_.mutable_source()->mutable_pause();
-      if (pause.state() != replaced.id()) pause.Clear();
-      pause.set_state(replaced.id());
-    }));
-    return DivergedSource(replication_);
-  }
-
   // Empty unless every shard has the snapshot or its bookmark.
   absl::StatusOr<SyncAncestor> FindAncestor(const pb::SharedSnapshot& shared) {
     if (shared.id().empty()) return SyncAncestor();
@@ -213,7 +176,6 @@ class SyncSource {
       replication_.mutable_source()->set_from(base->number());
       replication_.mutable_source()->set_to(snapshot->number());
       replication_.mutable_source()->set_ancestor(ancestor.number);
-      replication_.mutable_source()->clear_pause();
     });
   }
 
@@ -259,7 +221,6 @@ class SyncSource {
   const pb::EfsFileSystem& owner_;
   metadata::RecordStore records_;
   SnapshotCatalog catalog_;
-  SnapshotCoordinator shards_;
 };
 
 }  // namespace

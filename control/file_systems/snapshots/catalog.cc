@@ -37,7 +37,7 @@ void SetHold(const SnapshotHold& hold, uint64_t now_ms, pb::EfsSnapshot* snapsho
 
 bool IsRefusedByShards(const absl::Status& status) {
   return absl::IsInvalidArgument(status) || absl::IsAlreadyExists(status) ||
-         absl::IsResourceExhausted(status) || absl::IsUnimplemented(status);
+         absl::IsResourceExhausted(status);
 }
 
 }  // namespace

@@ -67,7 +67,6 @@ class SnapshotCatalog {
   //   NOT_FOUND           The file system does not exist or is being deleted.
   //   ALREADY_EXISTS      Another snapshot has the name.
   //   RESOURCE_EXHAUSTED  Too many snapshots, or the metadata disks are full.
-  //   UNIMPLEMENTED       The cluster needs `openefs cluster upgrade`.
   // Anything else is worth another attempt.
   absl::StatusOr<pb::EfsSnapshot> Take(const NewSnapshot& snapshot);
 

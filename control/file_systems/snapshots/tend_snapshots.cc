@@ -116,7 +116,6 @@ class SnapshotUpkeep {
   absl::Status Reconcile(const pb::EfsSnapshotPolicy& policy) {
     // In this order, a snapshot without a record cannot be one that is just being taken.
     const auto stored = shards_.List();
-    if (metadata::NeedsUpgrade(stored.status())) return RemoveRecordsUnder(records_, prefix_);
     if (!stored.ok()) return stored.status();
     const auto listed = catalog_.List();
     if (!listed.ok()) return listed.status();

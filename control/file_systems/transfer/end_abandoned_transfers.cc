@@ -39,7 +39,7 @@ absl::StatusOr<bool> HasTransferOwner(JobContext& job, const pb::EfsFileSystem& 
 // The number of the transfer that keeps writers out; 0: none does.
 absl::StatusOr<uint64_t> BlockingTransfer(const TransferContext& context) {
   const auto last = LastTransfer(context);
-  if (metadata::IsRefusedWith(last.status(), {pb::FS_STALE, pb::FS_NOTSUPP})) return 0;
+  if (metadata::RefusalOf(last.status()) == pb::FS_STALE) return 0;
   if (!last.ok()) return last.status();
   const bool has_ended = last->state().phase() == pb::TransferState::DONE && last->pin() == 0;
   return has_ended ? 0 : last->state().number();

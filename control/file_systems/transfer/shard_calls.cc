@@ -31,8 +31,6 @@ absl::Status StatusOfShardCall(const pb::OperationResult& result) {
       return absl::InvalidArgumentError(problem.empty() ? "the request is invalid" : problem);
     case pb::FS_NOSPC:
       return absl::ResourceExhaustedError("the metadata disks are full");
-    case pb::FS_NOTSUPP:
-      return absl::UnimplementedError("The cluster needs `openefs cluster upgrade` for this.");
     default:
       return absl::UnavailableError("the file system is busy: " + pb::FsError_Name(result.error()));
   }

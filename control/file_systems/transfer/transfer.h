@@ -46,7 +46,6 @@ absl::StatusOr<uint64_t> NextTransferNumber(const TransferContext& context);
 //   INVALID_ARGUMENT    The stream is malformed, incomplete or not made for the base.
 //   NOT_FOUND           The file system or the base does not exist.
 //   RESOURCE_EXHAUSTED  Disks are full, or there are too many snapshots.
-//   UNIMPLEMENTED       The cluster needs `openefs cluster upgrade`.
 // Anything else is worth another attempt. A transfer that has begun blocks writers until it is
 // committed or aborted, or its file system is deleted.
 class Transfer {

@@ -13,7 +13,6 @@
 #include "control/cluster/membership/cluster_lease.h"
 #include "control/health/maintenance/host_window.h"
 #include "control/health/status/front_end_list.h"
-#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -51,13 +50,8 @@ absl::StatusOr<MaintenanceOutcome> MaintenanceAdmin::Start(const MaintenanceRequ
       ClusterLease::Take(client_, efs_keys::kRestartLease, kMaintenanceLockPatienceMs);
   if (!lock.ok() && !absl::IsDeadlineExceeded(lock.status())) return lock.status();
   OPENEFS_ASSIGN_OR_RETURN(MaintenanceOutcome outcome, Check(request));
-  const auto system = seen_.leaders.find(kSystemGroup);
-  if (system == seen_.leaders.end()) {
+  if (!seen_.leaders.contains(kSystemGroup)) {
     return absl::UnavailableError("the metadata has no leader: see `openefs cluster status`");
-  }
-  // Control nodes of earlier releases would rebuild the host all the same.
-  if (!metadata::HasMaintenance(system->second.rules())) {
-    return absl::FailedPreconditionError("maintenance needs `openefs cluster upgrade` first");
   }
   std::vector<std::string>& blockers = outcome.assessment.blockers;
   if (!lock.ok() || !(*lock)->Confirm().ok()) {

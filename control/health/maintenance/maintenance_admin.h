@@ -35,7 +35,7 @@ class MaintenanceAdmin {
   // Changes nothing, so the answer can be outdated at once.
   absl::StatusOr<MaintenanceOutcome> Check(const MaintenanceRequest& request);
   // Checks and, if that allows it, opens or renews the window. It holds the lock of rolling
-  // restarts meanwhile. FAILED_PRECONDITION: the feature version is too old.
+  // restarts meanwhile.
   absl::StatusOr<MaintenanceOutcome> Start(const MaintenanceRequest& request);
   // After a start. Moves the host's leaders, and waits for its addresses to move. What has not
   // moved in time is added to the warnings.

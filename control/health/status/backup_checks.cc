@@ -29,7 +29,7 @@ std::string UnplannedText(const pb::BackupReport::Unplanned& unplanned) {
 // Mostly advice, because a tenant can make a backup fail. Backups have alerts of their own.
 void HealthChecks::CheckBackups() {
   const BackupHealth& backups = seen_.backups;
-  if (backups.lacks_store && !seen_.needs_upgrade) {
+  if (backups.lacks_store) {
     Advise("There is no backup store, so no file system can be backed up.",
            {"openefs backup set-store --help", "choose a directory or an S3 bucket off the cluster",
             Remedy::Need::kBackupStore});

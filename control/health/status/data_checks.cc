@@ -207,16 +207,9 @@ void HealthChecks::CheckRepairs() {
     Degrade(absl::StrCat("Fragments of ", Counted(backlog.degraded, "blob"), " await repair."));
   }
   if (!seen_.unreconciled.empty()) {
-    // A control node of an older release reconciles, but does not record it.
-    std::set<uint32_t> releases;
-    for (const auto& [id, node] : seen_.metadata_nodes) releases.insert(node.max_rules());
-    const Remedy in_upgrade = {
-        "openefs cluster status --json",
-        "upgrade the next host once `whole` is true; this can last until all are upgraded"};
     Add(Health::kDegraded, DataSafety::kUnknown,
         absl::StrCat(Numbered("Data node", seen_.unreconciled),
-                     " restarted or found damage, and reconciliation has not finished since."),
-        releases.size() > 1 ? in_upgrade : Remedy());
+                     " restarted or found damage, and reconciliation has not finished since."));
   }
 }
 

@@ -24,7 +24,7 @@ size_t CountHostsWithSlots(const pb::ClusterMap& map) {
   return hosts.size();
 }
 
-// Both are statuses of nodes on one host. Nodes of earlier releases tell only their file systems.
+// Both are statuses of nodes on one host. A node that cannot tell its disks tells its file system.
 template <typename One, typename Other>
 bool FailTogether(const One& one, const Other& other) {
   if (one.disks().empty() || other.disks().empty()) return one.volume_id() == other.volume_id();

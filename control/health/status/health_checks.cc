@@ -180,11 +180,6 @@ void HealthChecks::CheckAdministration() {
     Degrade("No control node is running: repair and garbage collection have stopped.",
             {"systemctl restart openefs-control", "on the hosts that have one"});
   }
-  if (seen_.needs_upgrade) {
-    Add(Health::kDegraded, DataSafety::kUnknown,
-        "The feature version is too old to record reconciliation.",
-        {"openefs cluster upgrade", "once all nodes run this release; it cannot be undone"});
-  }
   if (seen_.held_blobs > 0) {
     Add(Health::kDegraded, DataSafety::kUnknown,
         absl::StrCat("Reconciliation holds the deletion of ", Counted(seen_.held_blobs, "blob"),

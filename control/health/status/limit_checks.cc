@@ -20,8 +20,6 @@ struct KnownLimit {
 };
 
 constexpr KnownLimit kKnownLimits[] = {
-    {"claimed_clients", "clients of one file system whose opens it can answer",
-     "the opens of further clients go to the metadata leader and take longer", false, "", ""},
     {"client_lock_ranges", "locked ranges", "its further locks fail with EDQUOT", false,
      "openefs fs locks --help", "look for an application that leaks locks"},
     {"client_sessions", "sessions", "it cannot create another", false, "openefs fs clients --help",
@@ -52,8 +50,9 @@ constexpr KnownLimit kKnownLimits[] = {
     {"one_zone_placement_groups", "One Zone placement groups",
      "no further zone can have One Zone file systems", false, "", ""},
     {"shadow_clients", "shadow client records",
-     "Max I/O clients wait for shards that they have not used", true, "openefs cluster upgrade",
-     "below feature version 29; otherwise add metadata nodes"},
+     "Max I/O clients wait for shards that they have not used", true,
+     "openefs cluster token create",
+     "then run `openefs cluster join` on a new host, to add a metadata node"},
     {"pool_disks", "data disks that its placement groups suffice for",
      "further disks fill less evenly and do not speed up a rebuild", false, "", ""},
 };

@@ -80,7 +80,7 @@ void HealthChecks::CheckSourcePorts() {
   const auto system = seen_.leaders.find(kSystemGroup);
   // Before the upgrade is final, the command would be refused.
   if (open.empty() || system == seen_.leaders.end() ||
-      system->second.rules() < metadata::kRulesSourcePorts)
+      !metadata::RequireFeature(metadata::kRefusingSourcePorts, system->second.rules()).ok())
     return;
   const auto add_id = [](std::string* text, const pb::EfsFileSystem& each) { *text += each.id(); };
   Advise(absl::StrCat("Any account on an admitted host can claim any uid in ",

@@ -8,7 +8,6 @@
 #include "control/health/status/phrases.h"
 #include "metadata/client/client_networks.h"
 #include "metadata/client/mount_addresses.h"
-#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -24,12 +23,10 @@ void HealthChecks::CheckOwnAddress() {
 }
 
 void HealthChecks::CheckMountAddresses() {
-  // Before that version, an operator cannot say that a range is routed.
-  const bool can_be_settled = seen_.state.rules() >= metadata::kRulesChangedSubnets;
   for (const pb::EfsNetwork::Subnet& subnet : seen_.network.subnets()) {
     const std::string why = WhyRangeIsUnreachable(seen_.front_ends, subnet);
     if (why.empty()) continue;
-    Add(can_be_settled ? Health::kDegraded : Health::kHealthy, DataSafety::kSafe, why,
+    Add(Health::kDegraded, DataSafety::kSafe, why,
         {"openefs cluster add-subnet --help",
          "give the zone unused addresses of that network with --replace; if a router leads to "
          "the range, repeat it with --routed"});

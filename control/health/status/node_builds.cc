@@ -8,19 +8,12 @@
 #include <utility>
 
 namespace openefs::control {
-namespace {
-
-// Every release that reports no build has this number.
-constexpr char kVersionWithoutReports[] = "0.1.0";
-
-}  // namespace
 
 std::vector<NodesOfBuild> BuildsOf(const Observation& seen) {
   std::map<std::tuple<uint32_t, std::string, std::string>, NodesOfBuild> by_build;
-  // Metadata nodes and front-ends of 0.1.0 report their feature version in another field.
   const auto entry = [&](const pb::Build& build, uint32_t feature_version) -> NodesOfBuild& {
     NodesOfBuild fresh;
-    fresh.version = build.version().empty() ? kVersionWithoutReports : build.version();
+    fresh.version = build.version();
     fresh.commit = build.commit();
     fresh.feature_version = feature_version;
     return by_build.try_emplace({feature_version, fresh.version, fresh.commit}, fresh)

@@ -74,7 +74,6 @@ struct Observation {
   uint64_t held_blobs = 0;     // whose deletion waits for approval
   std::string missing_hosts;   // for which a new cluster waits
   std::string halted_restart;  // why a rolling restart has stopped
-  bool needs_upgrade = false;  // the feature version has no records
 };
 
 // Includes the groups of which no replica answers.

@@ -20,7 +20,6 @@
 #include "control/file_systems/replication/lag.h"
 #include "control/health/status/front_end_list.h"
 #include "control/health/status/mount_checks.h"
-#include "metadata/contract/features.h"
 #include "metadata/secrets/notice_settings_record.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
@@ -183,11 +182,8 @@ absl::Status ReadPlainRequest(metadata::RecordStore& records, Observation& seen)
 
 // A probe needs a cluster that stores files, and it commits in the first namespace group.
 bool CanProbe(const Observation& seen) {
-  const auto knows_probes = [&](GroupId id) {
-    return seen.leaders.contains(id) && metadata::HasNfsProbes(seen.leaders.at(id).rules());
-  };
   return !seen.state.map().placement_groups().empty() && seen.missing_hosts.empty() &&
-         knows_probes(kSystemGroup) && knows_probes(kFirstNamespaceGroup);
+         seen.leaders.contains(kSystemGroup) && seen.leaders.contains(kFirstNamespaceGroup);
 }
 
 }  // namespace
@@ -216,11 +212,6 @@ Observation ClusterObserver::Observe(bool await_leader) {
   seen.leaders = metadata_.LeadersViews();
   if (!signal_->Stopped()) seen.silent_ports = ProbeSilentNodes(metadata_, seen);
   if (CanProbe(seen)) RefreshProbes(probe_policy_, signal_, *client_, seen.front_ends);
-  // At feature version 1 records read as absent, and reconciliation cannot write its own.
-  if (seen.leaders.contains(kSystemGroup) && seen.leaders.at(kSystemGroup).rules() == 1) {
-    seen.needs_upgrade = true;
-    seen.unreconciled.clear();
-  }
   return seen;
 }
 

@@ -255,8 +255,8 @@ TEST_CASE("a full audit queue evicts only its own oldest events", "[api][audit]"
   CHECK(std::stoi(kept[end - 3].id()) == 12);
 }
 
-TEST_CASE("a change goes ahead where the leader has no audit log", "[api][audit]") {
-  struct OldLeader : metadata::MetadataClient {
+TEST_CASE("a change goes ahead where the leader refuses its audit event", "[api][audit]") {
+  struct RefusingLeader : metadata::MetadataClient {
     void Execute(std::unique_ptr<pb::SegmentRequest>, metadata::SegmentCallback done) override {
       done(absl::InvalidArgumentError("an unknown operation"));
     }
@@ -269,7 +269,7 @@ TEST_CASE("a change goes ahead where the leader has no audit log", "[api][audit]
       ParseRequest("DELETE /2015-02-01/file-systems/" + api.fs + "?EvenIfMounted=true HTTP/1.1\n");
   SignRequest(request, AuditedApi::KeyOf("ANN"), "secret", api.clock.WallMs() / 1'000);
   CHECK(dispatcher.Handle(request).status == 204);
-  CHECK_THAT(SearchAuditLog(leader, {}).status().ToString(), Catch::Contains("cluster upgrade"));
+  CHECK_FALSE(SearchAuditLog(leader, {}).ok());
 }
 
 TEST_CASE("deletion protection adds one member and refuses the deletion", "[api][audit]") {
@@ -288,25 +288,6 @@ TEST_CASE("deletion protection adds one member and refuses the deletion", "[api]
   api.Ok("PutDeletionProtection", {{"FileSystemId", id}, {"DeletionProtection", false}});
   api.Ok("DeleteFileSystem", {{"FileSystemId", id}}, 204);
   CHECK(api.ErrorCode("PutDeletionProtection", on) == "IncorrectFileSystemLifeCycleState");
-}
-
-TEST_CASE("deletion protection waits until no API server would ignore it", "[api][audit]") {
-  struct OldGroup : metadata::MetadataClient {
-    void Execute(std::unique_ptr<pb::SegmentRequest> request,
-                 metadata::SegmentCallback done) override {
-      if (request->operations(0).has_put_audit_event()) return done(absl::UnimplementedError(""));
-      done(std::make_unique<pb::SegmentResponse>(group.Apply(*request)));
-    }
-    metadata::testing::TestGroup group{kFirstNamespaceGroup,
-                                       metadata::kRulesDeletionProtection - 1};
-  } old;
-  AuditedApi api;
-  Dispatcher dispatcher({api.records, api.network, api.limits, api.clock, api.services.random, old},
-                        OpenefsActions(), nullptr);
-  HttpRequest request = ParseRequest("PUT /openefs/2026-12-01/file-systems/" + api.fs +
-                                     "/deletion-protection?DeletionProtection=true HTTP/1.1\n");
-  SignRequest(request, AuditedApi::KeyOf("ANN"), "secret", api.clock.WallMs() / 1'000);
-  CHECK_THAT(dispatcher.Handle(request).body, Catch::Contains("protection needs `openefs cluster"));
 }
 
 }  // namespace openefs::control

@@ -59,9 +59,7 @@ struct BackupScenario : EngineWorld {
   }
 
   BackupEngineContext ContextFor(FileSystemId fs) {
-    BackupEngineContext context{job, repository, fs, home, step_rows, step_rows * 10'000};
-    context.allow_lost = allow_lost;
-    return context;
+    return {job, repository, fs, home, step_rows, step_rows * 10'000};
   }
 
   absl::Status BackUp(const std::string& id, const BackupTask& task,
@@ -125,7 +123,6 @@ struct BackupScenario : EngineWorld {
   std::optional<pb::BackupManifest> published;  // by the last backup
   pb::RestoreCheckpoint restored;               // of the last restore
   metadata::DataHome home;
-  bool allow_lost = false;
   std::string first_tree, second_tree;
   std::vector<std::string> paths;
   uint64_t step_rows = 8;

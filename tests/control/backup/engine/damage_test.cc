@@ -1,6 +1,7 @@
 // Damage in the store, and files that the cluster cannot read.
 #include "control/backup/engine/extract.h"
 #include "control/backup/engine/point_rows.h"
+#include "control/backup/repository/tree_writer.h"
 #include "tests/control/backup/engine/backup_scenario.h"
 
 namespace openefs::control::repository_testing {
@@ -63,7 +64,7 @@ TEST_CASE_METHOD(BackupScenario,
 }
 
 TEST_CASE_METHOD(BackupScenario, "backup damage: a restore lists the bad file and saves the rest") {
-  allow_lost = repeat_steps = true;
+  repeat_steps = true;
   step_rows = GENERATE(1, 1'000);
   TreeReader tree(repository, kSourceId, first_root);
   const pb::FileRef sparse = Must(files.Lookup(Must(files.Lookup(root, "outer")), "far"));
@@ -93,8 +94,6 @@ TEST_CASE_METHOD(BackupScenario, "backup damage: an unreadable file is listed, a
     for (const std::string& pack : PacksOf(first_root, PackKind::kData)) Must(store->Delete(pack));
   }
   pb::BackupCheckpoint partial, still_partial, complete;
-  CHECK(absl::IsDataLoss(BackUp("second", second, partial)));
-  allow_lost = true;
   Must(BackUp("second", second, partial));
   const BackupTask third = TaskFor(TakeSnapshot("third"), "second", second.snapshot);
   Must(BackUp("third", third, still_partial));
@@ -167,14 +166,22 @@ TEST_CASE_METHOD(BackupScenario, "backup damage: the shares of a verification re
 }
 
 TEST_CASE_METHOD(BackupScenario, "backup damage: later backups are pruned beside a damaged tree") {
-  allow_lost = true;
   pb::BackupCheckpoint checkpoint;
   Must(BackUp("second", second, checkpoint));
-  const bool has_generation = GENERATE(true, false);
-  DeletePoint(has_generation ? "first" : "second");
+  if (const bool has_generation = GENERATE(true, false); !has_generation) {
+    TreeReader rows(repository, kSourceId, checkpoint.root());
+    TreeWriter copy(repository, kSourceId);  // as release 7d5d84a7 wrote its trees
+    for (const auto* row = Must(rows.Seek("")); row != nullptr;
+         row = Must(rows.Seek(SuccessorKey(row->key())))) {
+      Must(copy.Put(row->key(), row->value(), Must(rows.ReadData(*row))));
+    }
+    *checkpoint.mutable_root() = Must(copy.Commit({}));
+    DeletePoint("second");
+    Must(BackUp("second", second, checkpoint));
+  }
+  DeletePoint("first");
   Must(RunPrune());
-  const std::string pack =
-      PackName(kSourceId, (has_generation ? checkpoint.root() : first_root).chunk().pack());
+  const std::string pack = PackName(kSourceId, checkpoint.root().chunk().pack());
   const std::string bytes = Must(store->Get(pack, 0, kMaxObjectBytes));
   Must(store->Put(pack, "damaged"));
   const PathSet before = Objects();
@@ -185,8 +192,7 @@ TEST_CASE_METHOD(BackupScenario, "backup damage: later backups are pruned beside
   CHECK(Objects() == before);
 
   Must(store->Put(pack, bytes));
-  CHECK(Must(Restore(has_generation ? "second" : "first")) ==
-        (has_generation ? second_tree : first_tree));
+  CHECK(Must(Restore("second")) == second_tree);
 }
 
 }  // namespace openefs::control::repository_testing

@@ -101,12 +101,10 @@ TEST_CASE("moving: a long backlog is not queued again while repair works through
   }
 }
 
-TEST_CASE("moving: swaps begin after the upgrade, and only on disks with room") {
-  const bool is_upgraded = GENERATE(false, true);
+TEST_CASE("moving: swaps begin only on disks with room") {
   const uint64_t free_percent = GENERATE(12, 30);
   // Four sets of six disks, each with 16 groups.
   const auto cluster = Cluster(std::vector(24, kUp));
-  cluster->set_rules(is_upgraded ? 29 : 28);
   pb::ClusterMap& map = *cluster->mutable_map();
   for (pb::DataNode& node : *map.mutable_data_nodes())
     node.set_az(std::to_string(node.node_id() % 3));
@@ -130,7 +128,7 @@ TEST_CASE("moving: swaps begin after the upgrade, and only on disks with room") 
     node->reported.set_live_bytes(100 - free_percent);
   }
   REQUIRE(job.Run().ok());
-  CHECK((moves > 0) == (is_upgraded && free_percent == 30));
+  CHECK((moves > 0) == (free_percent == 30));
 }
 
 TEST_CASE("moving: a blob that is lost for good holds up no place") {

@@ -152,7 +152,6 @@ TEST_CASE("feature version 28 stores no changes and no root mode", "[cluster]") 
   *request.add_operations() = root;
   *request.add_operations() = get;
   CHECK(groups.namespaces.Apply(request).results(1).attributes().mode() == 0755);
-  CHECK(absl::IsFailedPrecondition(ChangeSettings(groups, {.file_systems_per_account = 5})));
 }
 
 }  // namespace

@@ -71,7 +71,6 @@ TEST_CASE("a replica from before the upgrade inherits only if nobody can mount i
     EditRecords(world, [&](Draft& draft) { InheritOfferedAccess(draft, replication, offer); });
     return metadata::InheritsClients(world.Record(replication.file_system()));
   };
-  CHECK_FALSE(inherits());  // its source is not upgraded yet
   offer.mutable_access_rules()->set_no_mount_targets(true);
   CHECK(inherits() == !is_mountable);
 }

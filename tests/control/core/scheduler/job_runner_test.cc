@@ -86,43 +86,6 @@ TEST_CASE("runner: a job asks for its lease only when it has work, and for as lo
   CHECK(asked.front() == std::pair(4, 1'000u));
 }
 
-TEST_CASE("runner: a job waits for its feature version, which is then not asked for again") {
-  struct Recent final : Job {
-    const char* name() const override { return "recent"; }
-    int64_t interval_ms() const override { return 1; }
-    uint32_t needed_rules() const override { return 29; }
-    absl::StatusOr<RoundEnd> RunRound(JobContext&) override {
-      if (asked_before_rounds.size() == 2) return RoundEnd::kIdle;
-      asked_before_rounds.push_back(asked);
-      rounds.Done();
-      return RoundEnd::kDone;
-    }
-    int asked = 0;
-    std::vector<int> asked_before_rounds;
-    Countdown rounds{2};
-  };
-  std::vector<std::unique_ptr<Job>> jobs;
-  auto& recent = static_cast<Recent&>(*jobs.emplace_back(std::make_unique<Recent>()));
-  FakeMetadata metadata([&](GroupId, const pb::Operation& op, pb::OperationResult& result) {
-    if (op.has_acquire_job_lease()) {
-      result.mutable_job_lease()->set_acquired(true);
-    } else if (++recent.asked == 1) {
-      return absl::UnavailableError("no leader");
-    } else {
-      // A leader of an earlier release reports no version.
-      result.mutable_cluster_state()->set_rules(recent.asked < 4 ? 0 : 29);
-    }
-    return absl::OkStatus();
-  });
-  FakeBlobs blobs;
-  JobRunner runner(
-      std::move(jobs), &metadata, &blobs, nullptr, [] { return Cluster({}); }, "me",
-      SystemClock::Get(), kFast);
-  recent.rounds.Wait();
-  runner.Stop();
-  CHECK(recent.asked_before_rounds == std::vector{4, 4});
-}
-
 TEST_CASE("runner: a job goes on after failed rounds and while there is more") {
   Leases leases;
   FakeMetadata metadata(std::ref(leases));

@@ -183,7 +183,7 @@ TEST_CASE("divided: idle groups are asked in turns, and need no further nodes") 
   int lists = 0;
   JobFixture idle(MakeMergeExtentsJob(nullptr), state, [&](GroupId, const auto&, auto& result) {
     ++lists;
-    result.mutable_merges()->set_divided(true);
+    result.mutable_merges();
     return absl::OkStatus();
   });
   for (int round = 0; round <= 10; ++round) {

@@ -137,14 +137,6 @@ TEST_CASE("merge: the pieces' bytes are written anew, and the metadata hears of 
   CHECK(*fixture.Run() == RoundEnd::kIdle);
 }
 
-TEST_CASE("merge: a group below feature version 29 is the lease holder's alone") {
-  Fixture fixture;
-  fixture.queue.merge = Pieces();
-  fixture.context.partition = {GENERATE(0U, 1U), 2};
-  REQUIRE(fixture.Run().ok());
-  CHECK(fixture.queue.commits.size() == (fixture.context.partition.index == 0 ? 1 : 0));
-}
-
 TEST_CASE("merge: a file system with a long queue does not keep the next one waiting") {
   const FileSystemId busy = GENERATE(FileSystemId{7}, MakeShardedId(1, 64));
   const std::string other = metadata::keys::Merge(IsSharded(busy) ? MakeShardedId(2, 64) : 8, 1);

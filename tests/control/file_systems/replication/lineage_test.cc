@@ -4,14 +4,11 @@
 
 namespace openefs::control {
 
-TEST_CASE("a superseded sync is known by its reason, or by the text of an earlier release") {
+TEST_CASE("a superseded sync is known by its reason") {
   CHECK(IsSupersededSync(SupersededSync()));
   CHECK(IsSupersededSync(NotFoundAtPeer(kSupersededReason, "Other words.")));
-  CHECK(IsSupersededSync(NotFoundAtPeer("", "Peer b answers: The source has begun another sync.")));
   CHECK_FALSE(IsSupersededSync(NotFoundAtPeer("", "The source has no such snapshot.")));
   CHECK(absl::IsNotFound(NotFoundAtPeer(kSupersededReason, "")));
-  // Destinations of that release look for these words.
-  CHECK(SupersededSync().message() == "The source has begun another sync.");
 }
 
 }  // namespace openefs::control

@@ -360,6 +360,33 @@ TEST_CASE("a damaged stream never shows, and the next sync succeeds", "[replica]
   }
 }
 
+TEST_CASE("a peer of a release before 0.3.0 is refused until it is upgraded", "[replica]") {
+  ReplicaWorld world;
+  world.Sync();
+  const auto before = world.Tree(world.replica).value();
+  world.Change();
+  const std::string old_side = GENERATE("source", "destination");
+  const auto call_source = [&](pb::PeerRequest request) -> absl::StatusOr<std::string> {
+    if (old_side == "destination" && request.has_begin_sync())
+      request.mutable_begin_sync()->clear_current();
+    auto answer = ServeDestination(world.replication, world.caller.account, world.source, request);
+    pb::SyncOffer offer;
+    if (!request.has_begin_sync() || !answer.ok() || !offer.ParseFromString(*answer)) return answer;
+    if (old_side == "source") offer.clear_home_settings();
+    return offer.SerializeAsString();
+  };
+  for (int step = 0; step < 2; ++step) {
+    world.Pass(3'000);
+    const absl::Status refusal =
+        RunDestinationStep(world.replication, world.caller.account, world.replica, call_source);
+    CHECK(absl::IsFailedPrecondition(refusal));
+    CHECK_THAT(json::serialize(world.Destination()),
+               Catch::Contains(old_side + "'s cluster runs a release before 0.3.0"));
+  }
+  CHECK(world.Tree(world.replica).value() == before);
+  world.Sync();
+}
+
 TEST_CASE("a source serves only the current sync of its own destination", "[replica]") {
   ReplicaWorld world;
   pb::PeerRequest read;

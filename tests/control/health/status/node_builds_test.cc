@@ -28,9 +28,9 @@ TEST_CASE("status groups nodes by their build, including nodes that report none"
   rebuilt->mutable_build()->set_commit("ba9876543210");
 
   CHECK(boost::json::serialize(DescribeBuilds(seen)) ==
-        R"([{"version":"0.1.0","commit":"","feature_version":0,)"
+        R"([{"version":"","commit":"","feature_version":0,)"
         R"("metadata_ids":[],"data_ids":[2],"front_ends":[]},)"
-        R"({"version":"0.1.0","commit":"","feature_version":28,)"
+        R"({"version":"","commit":"","feature_version":28,)"
         R"("metadata_ids":[2],"data_ids":[],"front_ends":["two"]},)"
         R"({"version":"0.2.0","commit":"0123456789ab","feature_version":29,)"
         R"("metadata_ids":[1,3],"data_ids":[1],"front_ends":[]},)"

@@ -386,8 +386,6 @@ constexpr VerdictCase kVerdictCases[] = {
        for (const int id : {1, 2}) s.metadata_nodes[id].add_violations("fs 4d: a fault");
        s.metadata_nodes[2].add_violations("another");
      }},
-    {"feature version", "degraded, unknown", "cluster upgrade",
-     [](Scene& s) { s.needs_upgrade = true; }},
     {"1 blob unreadable", "degraded, unreadable", "fsck --data",
      [](Scene& s) { s.StopFrontEnd().backlog.lost = 1; }},
     {"await repair", "degraded, safe", "cluster status", [](Scene& s) { s.backlog.degraded = 5; }},
