@@ -13,9 +13,9 @@ static_assert(kGraceMs < 1'000, "the API stops within a second");
 }  // namespace
 
 ApiServer::ApiServer(HttpServerOptions options, const ApiServices& services,
-                     const std::vector<ApiAction>& actions, FormHandler forms)
+                     const std::vector<ApiAction>& actions)
     : records_(services.records),
-      dispatcher_(&dispatchers_.emplace_back(services, actions, std::move(forms))),
+      dispatcher_(&dispatchers_.emplace_back(services, actions)),
       http_(std::make_unique<HttpServer>(
           std::move(options),
           [this](const HttpRequest& request) {
@@ -30,9 +30,8 @@ absl::Status ApiServer::Start() { return http_->Start(); }
 
 uint16_t ApiServer::port() const { return http_->port(); }
 
-void ApiServer::Reconfigure(const ApiServices& services, const std::vector<ApiAction>& actions,
-                            FormHandler forms) {
-  dispatcher_ = &dispatchers_.emplace_back(services, actions, std::move(forms));
+void ApiServer::Reconfigure(const ApiServices& services, const std::vector<ApiAction>& actions) {
+  dispatcher_ = &dispatchers_.emplace_back(services, actions);
 }
 
 void ApiServer::Stop() {

@@ -19,9 +19,9 @@ namespace openefs::control {
 class ApiServer {
  public:
   // What `services` names outlives the server. Its record store is this server's own: Stop ends the
-  // store's calls. `forms` may be empty.
+  // store's calls.
   ApiServer(HttpServerOptions options, const ApiServices& services,
-            const std::vector<ApiAction>& actions, FormHandler forms);
+            const std::vector<ApiAction>& actions);
   ~ApiServer();  // stops
 
   // Listens and serves. One clear error for an address that cannot be used. Once.
@@ -29,8 +29,7 @@ class ApiServer {
   uint16_t port() const;  // after Start
 
   // New requests use these instead of the constructor's. For rare changes, by one thread.
-  void Reconfigure(const ApiServices& services, const std::vector<ApiAction>& actions,
-                   FormHandler forms);
+  void Reconfigure(const ApiServices& services, const std::vector<ApiAction>& actions);
 
   // As HttpServer's. Not after Stop.
   void SetTls(tls::ServerContext* context) { http_->SetTls(context); }

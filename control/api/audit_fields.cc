@@ -13,7 +13,6 @@
 #include "control/api/efs/model.h"
 #include "control/web/http/json_text.h"
 #include "control/web/http/uri.h"
-#include "control/web/http/xml_fields.h"
 #include "proto/replication.pb.h"
 
 namespace openefs::control {
@@ -83,12 +82,19 @@ absl::StatusOr<AccessChecks> AccessChecksOfRestCall(const ApiRequest& request,
                                 : efs::AccessChecksOf(request, action);
 }
 
+boost::json::object MembersOfRestCall(const ApiRequest& request, const ApiAction& action) {
+  return IsBackupAction(action) ? backup::BackupModel().Find(request, action.members)
+                                : efs::FindMembers(request, action.members);
+}
+
 void AuditRestCall(const ApiRequest& request, const ApiAction& action, AuditRecord& record) {
-  const boost::json::object members = IsBackupAction(action)
-                                          ? backup::BackupModel().Find(request, action.members)
-                                          : efs::FindMembers(request, action.members);
-  record.service = action.service;
-  AuditRequest(action.name, members, record);
+  AuditAction(action.service, action.name, MembersOfRestCall(request, action), record);
+}
+
+void AuditAction(const std::string& service, const std::string& action,
+                 const boost::json::object& members, AuditRecord& record) {
+  record.service = service;
+  AuditRequest(action, members, record);
   // A peer fetches every batch of changes with this action.
   if (record.name == "ReplicationRead") record.read_only = !EndsReplication(members);
 }
@@ -127,23 +133,6 @@ void AuditResult(const ApiResult& result, AuditRecord& record) {
   } else if (const auto& body = std::get<ApiReply>(result).body; body && body->is_object()) {
     AuditReplyIds(body->get_object(), record);
   }
-}
-
-void AuditXmlResult(const HttpResponse& response, AuditRecord& record) {
-  if (record.read_only && response.status < 400) return;
-  const XmlFields xml(response.body);
-  record.request_id = xml.First(response.status < 400 ? "/" + record.name + "Response/requestId"
-                                                      : "/Response/RequestID");
-  if (response.status >= 400) {
-    const std::string error =
-        record.service == "ec2" ? "/Response/Errors/Error/" : "/ErrorResponse/Error/";
-    return AuditResult(
-        ApiError{response.status, xml.First(error + "Code"), xml.First(error + "Message"), {}},
-        record);
-  }
-  record.stage = pb::AuditEvent::FINISHED;
-  const std::string group = xml.First("/CreateSecurityGroupResponse/groupId");
-  if (!group.empty()) record.response["groupId"] = group;
 }
 
 }  // namespace openefs::control

@@ -21,13 +21,16 @@ std::string ClaimedAction(const HttpRequest& request, const Router& router);
 // For an action of the rest-json protocol. Errors are those of RecordStore::Read.
 absl::StatusOr<AccessChecks> AccessChecksOfRestCall(const ApiRequest& request,
                                                     const ApiAction& action);
+boost::json::object MembersOfRestCall(const ApiRequest& request, const ApiAction& action);
 void AuditRestCall(const ApiRequest& request, const ApiAction& action, AuditRecord& record);
 
+// For a request that was decoded.
+void AuditAction(const std::string& service, const std::string& action,
+                 const boost::json::object& members, AuditRecord& record);
 void AuditRequest(const std::string& action, const boost::json::object& members,
                   AuditRecord& record);
 void AuditResources(const AccessChecks& checks, AuditRecord& record);
 // Of a reply, only ids and ARNs are kept.
 void AuditResult(const ApiResult& result, AuditRecord& record);
-void AuditXmlResult(const HttpResponse& response, AuditRecord& record);
 
 }  // namespace openefs::control

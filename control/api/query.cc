@@ -10,8 +10,8 @@
 #include "control/api/protocol/protocol.h"
 #include "control/api/sts/actions.h"
 #include "control/core/resources/metadata_error.h"
-#include "control/web/http/request_id.h"
 #include "control/web/http/text.h"
+#include "control/web/http/xml_fields.h"
 
 namespace openefs::control {
 namespace {
@@ -88,22 +88,22 @@ QueryResult Run(Protocol protocol, const Form::Fields& fields, const Caller& cal
 std::span<const QueryAction> Ec2Actions() { return kEc2Actions; }
 std::span<const QueryAction> StsActions() { return kStsActions; }
 
-HttpResponse HandleQuery(const HttpRequest& request,
-                         const std::multimap<std::string, std::string>& fields,
-                         const Caller& caller, const ApiServices& services) {
-  const Protocol protocol = ProtocolOf(request);
-  const std::string request_id = NewRequestId(services.random);
-  const QueryResult result = Run(protocol, fields, caller, services);
-  if (const auto* error = std::get_if<ApiError>(&result)) {
-    return RenderError(protocol, *error, request_id);
+ApiResult RunQuery(Protocol protocol, const Form::Fields& fields, const Caller& caller,
+                   const ApiServices& services) {
+  QueryResult result = Run(protocol, fields, caller, services);
+  if (auto* error = std::get_if<ApiError>(&result)) return std::move(*error);
+  ApiReply reply{200, std::nullopt, std::get<std::string>(std::move(result))};
+  if (Form(&fields).Text("Action") == "CreateSecurityGroup") {
+    const XmlFields xml("<reply>" + reply.binary + "</reply>");
+    reply.body = boost::json::object{{"GroupId", xml.First("/reply/groupId")}};
   }
-  const std::string action = Form(&fields).Text("Action");
-  const std::string& xml = std::get<std::string>(result);
-  HttpResponse response = protocol == Protocol::kEc2
-                              ? RenderEc2Reply(action, xml, request_id)
-                              : RenderQueryReply(kStsXmlns, action, xml, request_id);
-  response.headers.emplace_back(kRequestIdHeader, request_id);
-  return response;
+  return reply;
+}
+
+HttpResponse RenderQuery(Protocol protocol, const std::string& action, const ApiReply& reply,
+                         const std::string& request_id) {
+  return protocol == Protocol::kEc2 ? RenderEc2Reply(action, reply.binary, request_id)
+                                    : RenderQueryReply(kStsXmlns, action, reply.binary, request_id);
 }
 
 }  // namespace openefs::control

@@ -2,19 +2,21 @@
 // helper and the CSI driver ask for subnets, zones, security groups and who they are.
 #pragma once
 
-#include <map>
 #include <span>
 #include <string>
 
+#include "control/api/protocol/protocol.h"
 #include "control/api/protocol/query_call.h"
 #include "control/web/http/http.h"
 
 namespace openefs::control {
 
-// A request whose signature is good, with what its body says, decoded. Blocks; any thread.
-HttpResponse HandleQuery(const HttpRequest& request,
-                         const std::multimap<std::string, std::string>& form, const Caller& caller,
-                         const ApiServices& services);
+// Runs the action that the form names. The reply has its XML in `binary`, and in `body` the id that
+// the audit log keeps. Blocks; any thread.
+ApiResult RunQuery(Protocol protocol, const Form::Fields& fields, const Caller& caller,
+                   const ApiServices& services);
+HttpResponse RenderQuery(Protocol protocol, const std::string& action, const ApiReply& reply,
+                         const std::string& request_id);
 
 std::span<const QueryAction> Ec2Actions();
 std::span<const QueryAction> StsActions();

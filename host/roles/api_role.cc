@@ -11,7 +11,6 @@
 #include "common/log.h"
 #include "common/random.h"
 #include "control/api/backup/actions.h"
-#include "control/api/query.h"
 #include "control/core/resources/added_subnets.h"
 #include "control/core/resources/network.h"
 #include "control/web/http/origin.h"
@@ -35,14 +34,6 @@ std::vector<control::ApiAction> AllActions() {
   const auto& backup = control::backup::AllActions();
   actions.insert(actions.end(), backup.begin(), backup.end());
   return actions;
-}
-
-control::FormHandler QueryHandlerOf(const control::ApiServices& services) {
-  return [services](const control::HttpRequest& request,
-                    const std::multimap<std::string, std::string>& form,
-                    const control::Caller& caller) {
-    return control::HandleQuery(request, form, caller, services);
-  };
 }
 
 }  // namespace
@@ -92,7 +83,7 @@ ApiRole::ApiRole(metadata::MetadataClient* client, const control::KnownAddresses
       certificate_{files.certificate_file, files.key_file,
                    NamesOfServer(http.addresses.front(), std::move(files.names)),
                    tls::ClientCertificates::kNone},
-      server_(std::move(http), services_, AllActions(), QueryHandlerOf(services_)),
+      server_(std::move(http), services_, AllActions()),
       network_records_(client, stop_) {}
 
 ApiRole::~ApiRole() {
@@ -137,7 +128,7 @@ void ApiRole::FollowAddedSubnets(const std::vector<metadata::Record>& changed) {
   if (std::ranges::equal(extended.subnets, current.subnets, {}, ranges, ranges)) return;
   const control::ApiServices services =
       ServicesFor(extended_networks_.emplace_back(std::move(extended)), services_.metadata);
-  server_.Reconfigure(services, AllActions(), QueryHandlerOf(services));
+  server_.Reconfigure(services, AllActions());
 }
 
 control::ApiServices ApiRole::ServicesFor(const control::Network& network,

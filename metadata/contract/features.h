@@ -3,14 +3,21 @@
 #pragma once
 
 #include <cstdint>
+#include <cstdlib>
 
 #include "absl/status/status.h"
+#include "metadata/contract/served_rules.h"
 #include "metadata/rules.h"
 
 namespace openefs::metadata {
 
 // Something that the nodes of the previous release would not honour.
 struct Feature {
+  // Fails to compile for a feature that every served version has, so that its checks are deleted.
+  consteval Feature(uint32_t since, const char* words) : version(since), subject(words) {
+    if (since <= kOldestServedRules) std::abort();
+  }
+
   uint32_t version;
   const char* subject;  // begins the refusal
 };

@@ -47,4 +47,13 @@ absl::StatusOr<pb::ClusterState> GetClusterStateWithin(int64_t patience_ms,
   return std::move(*result->mutable_cluster_state());
 }
 
+absl::StatusOr<uint32_t> ReadFeatureVersion(metadata::MetadataClient& client,
+                                            const std::shared_ptr<StopSignal>& signal) {
+  pb::Operation get;
+  get.mutable_get_cluster_state()->set_brief(true);
+  OPENEFS_ASSIGN_OR_RETURN(const pb::OperationResult result,
+                           Execute(client, kSystemGroup, std::move(get), {.signal = signal}));
+  return result.cluster_state().rules();
+}
+
 }  // namespace openefs::control

@@ -35,7 +35,12 @@ absl::StatusOr<pb::ClusterState> GetClusterState(
 absl::StatusOr<pb::ClusterState> GetClusterStateWithin(int64_t patience_ms,
                                                        metadata::MetadataClient& client);
 
-// For an error of those two.
+// Of the system group; 0 for every version below 29. metadata::RequireFeature judges it.
+absl::StatusOr<uint32_t> ReadFeatureVersion(
+    metadata::MetadataClient& client,
+    const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>());
+
+// For an error of those three.
 inline bool IsUnformatted(const absl::Status& status) {
   return metadata::RefusalOf(status) == pb::FS_NOENT;
 }

@@ -110,7 +110,7 @@ pb::AuditEvent EncodeAuditEvent(const AuditRecord& record) {
       {"userAgent", AuditText(record.user_agent)},
       {"requestParameters", MembersWithin(record.parameters, kAuditParameterBytes)},
       {"responseElements", MembersWithin(record.response, kAuditResponseBytes)},
-      {"requestID", record.request_id.empty() ? record.id : record.request_id},
+      {"requestID", record.id},
       {"eventID", record.id},
       {"readOnly", record.read_only},
       {"resources", EncodeResources(record)},

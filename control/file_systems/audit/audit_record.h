@@ -12,8 +12,7 @@
 namespace openefs::control {
 
 struct AuditRecord {
-  std::string id;          // a UUID
-  std::string request_id;  // empty: the same
+  std::string id;  // a UUID, also of the request
   pb::AuditEvent::Stage stage = pb::AuditEvent::STARTED;
   // Without an account, authentication has failed. Without an access key, `user` is a Unix user
   // and `address` a host name.

@@ -25,7 +25,7 @@ struct TestServer : Fixture {
 
   std::string Get() { return WireText(Request("GET /2015-02-01/file-systems HTTP/1.1\n")); }
 
-  ApiServer server{{{"127.0.0.1"}, 0, {}}, services, kActions, nullptr};
+  ApiServer server{{{"127.0.0.1"}, 0, {}}, services, kActions};
 };
 
 }  // namespace

@@ -7,7 +7,6 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "control/api/dispatcher.h"
-#include "control/api/query.h"
 #include "control/file_systems/audit/audit_log.h"
 #include "control/web/http/json_text.h"
 #include "metadata/fsck/row_form.h"
@@ -83,11 +82,7 @@ struct AuditedApi : KmsFixture {
   }
 
   const std::string fs = CreateFileSystem("one");
-  Dispatcher dispatcher{
-      services, EfsActions(),
-      [this](const HttpRequest& request, const Form::Fields& form, const Caller& who) {
-        return HandleQuery(request, form, who, services);
-      }};
+  Dispatcher dispatcher{services, EfsActions()};
 };
 
 json::object WithAttribute(const char* key, const std::string& value) {
@@ -169,6 +164,8 @@ TEST_CASE("KMS, EC2 and bad signatures are audited without secrets", "[api][audi
   CHECK(api.Outcomes("ADMIN") == "DisableKey:InvalidSignatureException " + own);
   CHECK(api.Outcomes("ANN", WithAttribute("ResourceType", "AWS::KMS::Key")) == "CreateKey:");
   CHECK_THAT(created, Catch::Contains(AuditedApi::TextOf(api.Events("ANN").at(1), "requestID")));
+  const json::value group_id = api.Events("ANN").at(1).at("responseElements");
+  CHECK_THAT(created, Catch::Contains(">" + AuditedApi::TextOf(group_id, "groupId") + "<"));
   CHECK_THAT(json::serialize(api.Lookup("ADMIN")), !Catch::Contains("HUSH"));
 }
 
@@ -256,15 +253,19 @@ TEST_CASE("a full audit queue evicts only its own oldest events", "[api][audit]"
 }
 
 TEST_CASE("a change goes ahead where the leader refuses its audit event", "[api][audit]") {
+  AuditedApi api;
   struct RefusingLeader : metadata::MetadataClient {
-    void Execute(std::unique_ptr<pb::SegmentRequest>, metadata::SegmentCallback done) override {
+    void Execute(std::unique_ptr<pb::SegmentRequest> request,
+                 metadata::SegmentCallback done) override {
+      if (request->operations(0).has_get_cluster_state())
+        return rest->Execute(std::move(request), std::move(done));
       done(absl::InvalidArgumentError("an unknown operation"));
     }
+    metadata::MetadataClient* rest = nullptr;
   } leader;
-  AuditedApi api;
+  leader.rest = &api.cluster;
   Dispatcher dispatcher(
-      {api.records, api.network, api.limits, api.clock, api.services.random, leader}, EfsActions(),
-      nullptr);
+      {api.records, api.network, api.limits, api.clock, api.services.random, leader}, EfsActions());
   HttpRequest request =  // this leader could not list clients either
       ParseRequest("DELETE /2015-02-01/file-systems/" + api.fs + "?EvenIfMounted=true HTTP/1.1\n");
   SignRequest(request, AuditedApi::KeyOf("ANN"), "secret", api.clock.WallMs() / 1'000);

@@ -3,7 +3,9 @@
 #include <boost/json/serialize.hpp>
 #include <catch2/catch.hpp>
 #include <fstream>
+#include <regex>
 #include <set>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -16,6 +18,7 @@
 #include "control/api/dispatcher.h"
 #include "control/backup/service/record_keys.h"
 #include "control/core/resources/security_groups.h"
+#include "control/web/http/json_text.h"
 #include "proto/backup.pb.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/ec2/query_fixture.h"
@@ -48,6 +51,30 @@ std::string Says(const char* effect, const std::string& action, const std::strin
   return absl::StrCat(R"({"Effect": ")", effect, R"(", "Action": ")", action, R"(", "Resource": ")",
                       FullArn(resource), R"(", "Condition": )", condition, "}");
 }
+
+// Notes the audit events and the changes of records that pass, in their order.
+class ChangeTrace final : public metadata::MetadataClient {
+ public:
+  explicit ChangeTrace(metadata::MetadataClient* cluster) : cluster_(cluster) {}
+
+  void Execute(std::unique_ptr<pb::SegmentRequest> request,
+               metadata::SegmentCallback done) override {
+    const pb::Operation& first = request->operations(0);
+    if (first.has_change_records()) seen_ += "change ";
+    if (first.has_put_audit_event()) {
+      const pb::AuditEvent& event = first.put_audit_event().event();
+      const boost::json::object record = boost::json::parse(event.record()).as_object();
+      absl::StrAppend(&seen_, TextIn(record, "eventName"), ":",
+                      pb::AuditEvent::Stage_Name(event.stage()), " ");
+    }
+    cluster_->Execute(std::move(request), std::move(done));
+  }
+  std::string Take() { return std::exchange(seen_, ""); }
+
+ private:
+  metadata::MetadataClient* const cluster_;
+  std::string seen_;
+};
 
 // An account with one resource of each type, tagged team=red. Texts name them as $FS, $SG and so
 // on.
@@ -112,6 +139,8 @@ struct TaggedAccount : KmsFixture {
   static std::string JsonRequest(const std::string& service, const std::string& name,
                                  const std::string& members) {
     std::string head = "POST / HTTP/1.1\nX-Amz-Target: TrentService." + name;
+    if (service == "cloudtrail")
+      head = "POST / HTTP/1.1\nX-Amz-Target: CloudTrail_20131101." + name;
     for (const ApiAction& action : RestActions()) {
       if (action.name != name || action.service != service) continue;
       head = absl::StrCat(action.method, " ", action.uri, " HTTP/1.1");
@@ -157,18 +186,22 @@ struct TaggedAccount : KmsFixture {
     return !denied;
   }
 
+  ApiServices Traced() {
+    return {traced_records,      network, limits,           clock,
+            services.random,     trace,   services.cluster, services.root_key,
+            services.outside_kms};
+  }
+
   std::map<std::string, std::string> ids;
   int status = 0;
   const std::vector<ApiAction> actions = RestActions();
-  Dispatcher dispatcher{
-      services, actions,
-      [this](const HttpRequest& request, const Form::Fields& form, const Caller& who) {
-        return HandleQuery(request, form, who, services);
-      }};
+  ChangeTrace trace{&cluster};
+  metadata::RecordStore traced_records{&trace};
+  Dispatcher dispatcher{Traced(), actions};
 };
 
 std::set<std::string> AllActionNames() {
-  std::set<std::string> names;
+  std::set<std::string> names = {"cloudtrail:LookupEvents"};
   for (const auto& action : RestActions())
     names.insert(absl::StrCat(action.service, ":", action.name));
   const auto add = [&](const char* prefix, const auto& actions) {
@@ -179,6 +212,28 @@ std::set<std::string> AllActionNames() {
   add("kms:", kms::AllActions());
   add("cloudwatch:", cloudwatch::AllActions());
   return names;
+}
+
+struct ActionRow {
+  std::string action;
+  std::string members;
+  std::vector<std::string> resources;
+};
+
+// Fails unless every action of every service has one.
+std::vector<ActionRow> ReadActionRows() {
+  std::ifstream table(OPENEFS_SOURCE_DIR "/tests/control/api/authorization.txt");
+  std::vector<ActionRow> rows;
+  std::set<std::string> covered;
+  for (std::string line; std::getline(table, line);) {
+    if (line.starts_with('#')) continue;
+    const std::vector<std::string> words = absl::StrSplit(line, ' ', absl::SkipEmpty());
+    REQUIRE(words.size() >= 2);
+    rows.push_back({words[0], words[1] == "-" ? "" : words[1], {words.begin() + 2, words.end()}});
+    covered.insert(words[0]);
+  }
+  CHECK(covered == AllActionNames());
+  return rows;
 }
 
 void CheckActionRow(const std::string& action, const std::string& members,
@@ -209,17 +264,37 @@ void CheckActionRow(const std::string& action, const std::string& members,
 }  // namespace
 
 TEST_CASE("every action is judged on its own resources", "[api]") {
-  std::ifstream table(OPENEFS_SOURCE_DIR "/tests/control/api/authorization.txt");
-  std::set<std::string> covered;
-  for (std::string line; std::getline(table, line);) {
-    if (line.starts_with('#')) continue;
-    INFO(line);
-    const std::vector<std::string> words = absl::StrSplit(line, ' ', absl::SkipEmpty());
-    REQUIRE(words.size() >= 2);
-    CheckActionRow(words[0], words[1] == "-" ? "" : words[1], {words.begin() + 2, words.end()});
-    covered.insert(words[0]);
+  for (const ActionRow& row : ReadActionRows()) {
+    CAPTURE(row.action, row.members);
+    CheckActionRow(row.action, row.members, row.resources);
   }
-  CHECK(covered == AllActionNames());
+}
+
+TEST_CASE("every action is admitted and audited before it changes anything", "[api][audit]") {
+  const std::regex reads("(Describe|Get|List|Lookup|Generate).*|Encrypt|Decrypt|ReplicationRead");
+  int changes = 0;
+  for (const ActionRow& row : ReadActionRows()) {
+    CAPTURE(row.action, row.members);
+    const std::string name = row.action.substr(row.action.find(':') + 1);
+    TaggedAccount account;
+    account.SetPolicy({Says("Deny", "*")});
+    account.trace.Take();
+    const bool needs_permission = !row.resources.empty();
+    CHECK(account.DeniedOn(row.action, row.members).empty() != needs_permission);
+    CHECK(account.trace.Take() == (needs_permission ? name + ":REFUSED " : ""));
+
+    account.SetPolicy({Says("Allow", "*")});
+    CHECK(account.DeniedOn(row.action, row.members).empty());
+    const std::string trace = account.trace.Take();
+    if (std::regex_match(name, reads)) {
+      CHECK_THAT(trace, !Catch::Contains(name));
+      continue;
+    }
+    const char* const outcome = account.status / 100 == 4 ? ":REFUSED " : ":FINISHED ";
+    CHECK_THAT(trace, Catch::Matches(absl::StrCat(name, ":STARTED (change )*", name, outcome)));
+    changes += absl::StrContains(trace, "change");
+  }
+  CHECK(changes >= 10);  // other rows lack members that their actions need
 }
 
 TEST_CASE("a key can be limited to the access points that it has tagged", "[api]") {

@@ -8,8 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "metadata/contract/served_rules.h"
 #include "metadata/secrets/access_secret.h"
 #include "tests/control/api/fixture.h"
+#include "tests/control/support/fakes.h"
 
 namespace openefs::control {
 namespace {
@@ -51,13 +53,7 @@ const std::vector<ApiAction> kActions = {
 
 struct TestApi : Fixture {
   explicit TestApi(const SealingKey* root_key = nullptr)
-      : Fixture(&manual, root_key),
-        dispatcher(
-            services, kActions,
-            [](const HttpRequest&, const std::multimap<std::string, std::string>& form,
-               const Caller& caller) {
-              return HttpResponse{200, {}, form.find("Action")->second + " by " + caller.user};
-            }) {}
+      : Fixture(&manual, root_key), dispatcher(services, kActions) {}
 
   HttpResponse Ask(const std::string& text, const std::string& service = "elasticfilesystem") {
     return dispatcher.Handle(Request(text, service));
@@ -236,12 +232,14 @@ TEST_CASE("who has not proved who he is gets nothing, in words that his client k
   CHECK(code(api.Request(get, "s3")) == "403 InvalidSignatureException");
 }
 
-TEST_CASE("forms go to their own handler, and errors to their clients in XML", "[api]") {
+TEST_CASE("forms and their errors are answered in XML", "[api]") {
   TestApi api;
   const std::string form =
       "POST / HTTP/1.1\nContent-Type: application/x-www-form-urlencoded; charset=utf-8\n\n"
       "Action=DescribeSubnets&Version=2016-11-15";
-  CHECK(api.Ask(form, "ec2").body == "DescribeSubnets by ann");
+  const HttpResponse subnets = api.Ask(form, "ec2");
+  CHECK_THAT(subnets.body, Catch::Contains("<requestId>" + Header(subnets, "x-amzn-RequestId") +
+                                           "</requestId><subnetSet"));
   HttpRequest forged = api.Request(form, "ec2");
   forged.body += "&A=b";
   const HttpResponse ec2 = api.dispatcher.Handle(forged);
@@ -270,7 +268,7 @@ TEST_CASE("a key that is disabled opens nothing a second later", "[api]") {
   const std::string get = "GET /2015-02-01/tags/fs-1 HTTP/1.1\n";
   const int before = api.metadata.calls();
   for (int i = 0; i < 10; ++i) CHECK(api.Ask(get).status == 200);
-  CHECK(api.metadata.calls() == before + 11);  // and for the file system's policy each time
+  CHECK(api.metadata.calls() == before + 12);  // the version, the key, and a policy each time
   api.PutKey("", true);
   api.manual.AdvanceMs(AccessKeys::kFreshMs);
   CHECK(ErrorIn(api.Ask(get)) ==
@@ -374,6 +372,28 @@ TEST_CASE("a policy that can't be read allows nothing", "[api]") {
   TestApi api;
   api.PutKey("{}");
   CHECK(api.Ask("POST /2015-02-01/file-systems HTTP/1.1\n").status == 403);
+}
+
+TEST_CASE("no action is served below the oldest served feature version", "[api]") {
+  TestApi api;
+  uint32_t version = GENERATE(0, metadata::kOldestServedRules - 1);
+  int asked = 0;
+  FakeMetadata leader([&](GroupId, const pb::Operation& operation, pb::OperationResult& result) {
+    asked += operation.has_get_cluster_state();
+    result.mutable_cluster_state()->set_rules(version);
+    return absl::OkStatus();
+  });
+  Dispatcher dispatcher(
+      {api.records, api.network, api.limits, api.manual, api.services.random, leader}, kActions);
+  const HttpRequest create = api.Request("POST /2015-02-01/file-systems HTTP/1.1\n");
+  CHECK_THAT(ErrorIn(dispatcher.Handle(create)),
+             Catch::StartsWith("503 ServiceUnavailable") &&
+                 Catch::Contains(metadata::kAwaitsFinalization));
+  const std::string kms = "POST / HTTP/1.1\nX-Amz-Target: TrentService.ListKeys\n\n{}";
+  CHECK(dispatcher.Handle(api.Request(kms, "kms")).status == 503);
+  version = metadata::kOldestServedRules;
+  for (int i = 0; i < 3; ++i) CHECK(dispatcher.Handle(create).status == 201);
+  CHECK(asked == 3);
 }
 
 TEST_CASE("a metadata service without a leader is worth another try", "[api]") {

@@ -19,7 +19,7 @@ TEST_CASE("a damaged access key is listed, grants nothing and can be deleted", "
   const std::string damage = GENERATE(as<std::string>(), "\x1a\x04j\xf6rg", "\x1a\x04j");
   const std::string damaged = api.records.Read(name)->value + damage;
   const auto status = [&] {
-    Dispatcher dispatcher(api.services, EfsActions(), nullptr);
+    Dispatcher dispatcher(api.services, EfsActions());
     return dispatcher.Handle(api.Request("GET /2015-02-01/file-systems HTTP/1.1\n")).status;
   };
   CHECK(status() == 200);
@@ -58,7 +58,7 @@ TEST_CASE("a mount target in a zone with a Latin-1 name is listed and deleted", 
 
 TEST_CASE("a request with invalid text is refused in a printable answer", "[text]") {
   Fixture api(SystemClock::Get());
-  Dispatcher dispatcher(api.services, EfsActions(), nullptr);
+  Dispatcher dispatcher(api.services, EfsActions());
   const auto [service, request] = GENERATE(table<std::string, std::string>({
       {"elasticfilesystem", "DELETE /2015-02-01/file-systems/fs-%FF%1B HTTP/1.1\n"},
       {"elasticfilesystem", "GET /2015-02-01/file-systems?CreationToken=j%F6rg HTTP/1.1\n"},

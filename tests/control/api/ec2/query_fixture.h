@@ -14,16 +14,12 @@ struct QueryFixture : EfsFixture {
   using Fields = std::multimap<std::string, std::string>;
 
   HttpResponse Ask(const std::string& service, const std::string& action, Fields fields) {
-    const HttpRequest request{
-        "POST",
-        "/",
-        {{"content-type", "application/x-www-form-urlencoded; charset=utf-8"},
-         {"authorization", "AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/20231114/us-east-1/" +
-                               service + "/aws4_request, SignedHeaders=host, Signature=0"}},
-        "",
-        "127.0.0.1"};
+    const Protocol protocol = service == "ec2" ? Protocol::kEc2 : Protocol::kQuery;
     fields.emplace("Action", action);
-    return HandleQuery(request, fields, caller, services);
+    const ApiResult result = RunQuery(protocol, fields, caller, services);
+    const auto* reply = std::get_if<ApiReply>(&result);
+    return reply != nullptr ? RenderQuery(protocol, action, *reply, "id")
+                            : RenderError(protocol, std::get<ApiError>(result), "id");
   }
 
   // The answer of EC2; a failure of the test if it is an error.

@@ -37,7 +37,7 @@ Fault ErrorOf(const std::string& type, int status = 400) {
 
 class OtherCluster : public Fixture {
  public:
-  OtherCluster() : Fixture(SystemClock::Get(), &kRoot), dispatcher_(services, {}, nullptr) {
+  OtherCluster() : Fixture(SystemClock::Get(), &kRoot), dispatcher_(services, {}) {
     std::ofstream(directory_ / "credentials")
         << "[other]\naws_access_key_id = AKIAOTHER\naws_secret_access_key = b\n"
         << "[default]\naws_access_key_id = " << kKey << "\naws_secret_access_key = " << kSecret
