@@ -3,9 +3,9 @@
 #include <memory>
 #include <string>
 
-#include "cli/backup/store_cluster.h"
+#include "host/stores/store_cluster.h"
 #include "cli/backup/store_commands.h"
-#include "cli/backup/store_options.h"
+#include "host/stores/store_options.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"

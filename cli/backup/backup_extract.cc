@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cli/backup/progress_meter.h"
-#include "cli/backup/store_options.h"
+#include "host/stores/store_options.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/report.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "cli/backup/store_options.h"
+#include "host/stores/store_options.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/table.h"

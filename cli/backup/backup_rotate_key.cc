@@ -3,8 +3,8 @@
 #include <memory>
 #include <string>
 
-#include "cli/backup/store_cluster.h"
-#include "cli/backup/store_options.h"
+#include "host/stores/store_cluster.h"
+#include "host/stores/store_options.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/report.h"

@@ -5,10 +5,10 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "cli/backup/store_cluster.h"
+#include "host/stores/store_cluster.h"
 #include "cli/backup/store_commands.h"
-#include "cli/backup/store_directory.h"
-#include "cli/backup/store_options.h"
+#include "host/stores/store_directory.h"
+#include "host/stores/store_options.h"
 #include "cli/input/command.h"
 #include "cli/output/notice.h"
 #include "cli/output/report.h"

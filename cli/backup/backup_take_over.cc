@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "cli/backup/store_cluster.h"
+#include "host/stores/store_cluster.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/functional/function_ref.h"
-#include "cli/backup/store_options.h"
+#include "host/stores/store_options.h"
 #include "cli/input/efs_command.h"
 #include "control/backup/engine/file_lister.h"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "cli/backup/store_options.h"
+#include "host/stores/store_options.h"
 #include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cli/bucket/bucket_command.h"
+#include "host/stores/bucket_command.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "control/file_systems/bucket/bucket_admin.h"

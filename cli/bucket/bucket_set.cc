@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/bucket/bucket_command.h"
+#include "host/stores/bucket_command.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/notice.h"

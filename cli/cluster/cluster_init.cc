@@ -11,7 +11,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "cli/backup/store_directory.h"
+#include "host/stores/store_directory.h"
 #include "cli/cluster/client_networks.h"
 #include "cli/cluster/first_mount.h"
 #include "cli/cluster/issue_token.h"

@@ -16,7 +16,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/backup/store_directory.h"
+#include "host/stores/store_directory.h"
 #include "cli/cluster/first_mount.h"
 #include "cli/cluster/issue_token.h"
 #include "cli/cluster/second_disk.h"

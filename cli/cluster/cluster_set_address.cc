@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cli/backup/store_directory.h"
+#include "host/stores/store_directory.h"
 #include "cli/cluster/await_restart.h"
 #include "cli/input/command.h"
 #include "cli/input/utf8_option.h"

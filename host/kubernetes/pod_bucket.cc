@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
-#include "cli/bucket/bucket_command.h"
+#include "host/stores/bucket_command.h"
 #include "common/assign_or_return.h"
 #include "common/cold_bucket.h"
 #include "common/return_if_error.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "cli/backup/store_options.h"
+#include "host/stores/store_options.h"
 #include "common/periodic_worker.h"
 #include "host/connection/cluster_connection.h"
 #include "host/kubernetes/api_client.h"

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cli/input/zone_subnets.h"
+#include "host/roles/zone_subnets.h"
 #include "common/calls/channel.h"
 #include "common/clock.h"
 #include "common/log.h"

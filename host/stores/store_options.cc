@@ -1,4 +1,4 @@
-#include "cli/backup/store_options.h"
+#include "host/stores/store_options.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>

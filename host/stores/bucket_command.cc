@@ -1,4 +1,4 @@
-#include "cli/bucket/bucket_command.h"
+#include "host/stores/bucket_command.h"
 
 #include <utility>
 

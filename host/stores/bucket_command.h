@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "cli/backup/store_options.h"
+#include "host/stores/store_options.h"
 #include "control/core/scheduler/job.h"
 #include "control/file_systems/bucket/bucket.h"
 #include "control/file_systems/bucket/bucket_admin.h"

@@ -1,4 +1,4 @@
-#include "cli/backup/store_directory.h"
+#include "host/stores/store_directory.h"
 
 #include <pwd.h>
 #include <sys/stat.h>

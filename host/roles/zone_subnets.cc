@@ -1,4 +1,4 @@
-#include "cli/input/zone_subnets.h"
+#include "host/roles/zone_subnets.h"
 
 #include <arpa/inet.h>
 

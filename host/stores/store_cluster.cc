@@ -1,4 +1,4 @@
-#include "cli/backup/store_cluster.h"
+#include "host/stores/store_cluster.h"
 
 #include <utility>
 
