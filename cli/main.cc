@@ -8,9 +8,11 @@
 
 #include "absl/strings/match.h"
 #include "cli/build_stamp.h"
+#include "cli/input/audited_command.h"
 #include "cli/input/command.h"
 #include "cli/input/examples.h"
 #include "cli/input/suggestion.h"
+#include "cli/output/terminal.h"
 #include "common/text.h"
 #include "common/this_build.h"
 #include "control/cluster/enrolment/join_token.h"
@@ -243,7 +245,7 @@ std::vector<std::string> TakeWords(int argc, char** argv) {
 int main(int argc, char** argv) {
   RaiseOpenFilesLimit();
   openefs::SetThisBuild(StampedBuild());
-  openefs::cli::BlockBrokenPipes();
+  openefs::BlockBrokenPipes();
   CLI::App app{"openefs: a distributed NFSv4 file service"};
   app.name("openefs");
   app.set_version_flag("--version", std::string(kVersion));
@@ -282,7 +284,7 @@ int main(int argc, char** argv) {
   AddKubernetesCommands(app, &exit_code);
   AddExamples(app);
 
-  CommandAudit audit(&app);
+  openefs::CommandAudit audit([&app](auto& record) { return DescribeCommand(app, record); });
   try {
     app.parse(TakeWords(argc, argv));
   } catch (const CLI::CallForVersion&) {
@@ -292,6 +294,6 @@ int main(int argc, char** argv) {
     // --help is no error; everything else that cannot be parsed is exit code 1, as all our errors.
     return app.exit(error) == 0 ? 0 : 1;
   }
-  audit.Complete(exit_code);
+  audit.Complete(exit_code, Terminal());
   return exit_code;
 }

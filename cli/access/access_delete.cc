@@ -2,6 +2,7 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "control/cluster/keys/access_key_admin.h"

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/efs_command.h"
 #include "cli/input/minutes.h"

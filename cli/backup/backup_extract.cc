@@ -7,14 +7,16 @@
 #include <vector>
 
 #include "cli/backup/progress_meter.h"
-#include "host/stores/store_options.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
+#include "cli/input/store_flags.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
+#include "cli/output/terminal.h"
 #include "common/assign_or_return.h"
 #include "control/backup/engine/extract.h"
 #include "control/health/status/phrases.h"
+#include "host/stores/store_options.h"
 
 namespace openefs::cli {
 namespace {
@@ -30,7 +32,7 @@ absl::Status RunExtract(const ExtractCommandOptions& options) {
   const absl::StatusOr<control::UnlockedStore> store = UnlockStore(options.store);
   if (!store.ok()) return store.status();
   OPENEFS_ASSIGN_OR_RETURN(const auto newest,
-                           FindNewestManifest(store->repository, options.selector));
+                           FindNewestManifest(store->repository, options.selector, Terminal()));
   std::optional<ProgressMeter> meter;
   control::ExtractOptions extract{.target = options.target, .paths = options.paths};
   extract.on_progress = [&meter](const pb::BackupProgress& progress) {

@@ -6,11 +6,13 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "host/stores/store_options.h"
 #include "cli/input/command.h"
+#include "cli/input/store_flags.h"
 #include "cli/output/report.h"
 #include "cli/output/table.h"
+#include "cli/output/terminal.h"
 #include "control/health/status/phrases.h"
+#include "host/stores/store_options.h"
 
 namespace openefs::cli {
 namespace {
@@ -36,7 +38,7 @@ absl::Status RunInspect(const BackupStoreOptions& options) {
   if (!store.ok()) return store.status();
   std::multimap<uint64_t, std::vector<std::string>> rows_by_time;
   absl::Status status =
-      ForEachManifest(store->repository, "", [&](const pb::BackupManifest& manifest) {
+      ForEachManifest(store->repository, "", Terminal(), [&](const pb::BackupManifest& manifest) {
         rows_by_time.emplace(manifest.created_ms(), InspectRow(manifest));
         return absl::OkStatus();
       });

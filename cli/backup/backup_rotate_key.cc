@@ -3,10 +3,10 @@
 #include <memory>
 #include <string>
 
-#include "host/stores/store_cluster.h"
-#include "host/stores/store_options.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
+#include "cli/input/store_flags.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
@@ -15,6 +15,8 @@
 #include "control/backup/engine/store_marks_layout.h"
 #include "control/backup/repository/config.h"
 #include "control/backup/repository/recovery_key.h"
+#include "host/stores/store_cluster.h"
+#include "host/stores/store_options.h"
 
 namespace openefs::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "host/stores/store_cluster.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
@@ -11,6 +11,7 @@
 #include "common/return_if_error.h"
 #include "control/backup/engine/stores.h"
 #include "control/backup/service/import.h"
+#include "host/stores/store_cluster.h"
 
 namespace openefs::cli {
 namespace {

@@ -4,13 +4,14 @@
 #include <optional>
 
 #include "cli/backup/progress_meter.h"
-#include "host/stores/store_options.h"
 #include "cli/input/command.h"
+#include "cli/input/store_flags.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "control/backup/engine/bucket_admin.h"
 #include "control/health/status/phrases.h"
+#include "host/stores/store_options.h"
 
 namespace openefs::cli {
 namespace {

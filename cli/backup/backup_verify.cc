@@ -7,15 +7,17 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "cli/backup/progress_meter.h"
-#include "host/stores/store_options.h"
 #include "cli/input/command.h"
+#include "cli/input/store_flags.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
+#include "cli/output/terminal.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/backup/engine/verify.h"
 #include "control/backup/repository/config.h"
 #include "control/health/status/phrases.h"
+#include "host/stores/store_options.h"
 
 namespace openefs::cli {
 namespace {
@@ -86,8 +88,8 @@ absl::Status RunVerify(const VerifyOptions& options) {
   const absl::StatusOr<control::UnlockedStore> store = UnlockStore(options.store);
   if (!store.ok()) return store.status();
   bool all_intact = true;
-  absl::Status status =
-      ForEachManifest(store->repository, options.selector, [&](const pb::BackupManifest& manifest) {
+  absl::Status status = ForEachManifest(
+      store->repository, options.selector, Terminal(), [&](const pb::BackupManifest& manifest) {
         const absl::StatusOr<bool> intact = VerifyPoint(store->repository, manifest, task);
         all_intact &= intact.value_or(true);
         return intact.status();

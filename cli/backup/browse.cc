@@ -11,9 +11,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "cli/backup/backup_calls.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/not_empty.h"
+#include "cli/input/store_flags.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
+#include "cli/output/terminal.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/api/backup/describe_file.h"
@@ -32,7 +35,8 @@ struct OpenedPoint {
 
 absl::StatusOr<OpenedPoint> OpenPointInStore(const BrowseOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(const control::UnlockedStore store, UnlockStore(options.store));
-  OPENEFS_ASSIGN_OR_RETURN(auto manifest, FindNewestManifest(store.repository, options.point));
+  OPENEFS_ASSIGN_OR_RETURN(auto manifest,
+                           FindNewestManifest(store.repository, options.point, Terminal()));
   return OpenedPoint{store.repository, std::move(manifest)};
 }
 

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "absl/functional/function_ref.h"
-#include "host/stores/store_options.h"
 #include "cli/input/efs_command.h"
 #include "control/backup/engine/file_lister.h"
+#include "host/stores/store_options.h"
 
 namespace openefs::cli {
 

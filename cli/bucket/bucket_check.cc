@@ -4,13 +4,13 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "host/stores/bucket_command.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "control/file_systems/bucket/bucket_admin.h"
 #include "control/file_systems/bucket/object_comparison.h"
 #include "control/file_systems/bucket/object_format.h"
 #include "control/health/status/phrases.h"
+#include "host/stores/bucket_command.h"
 
 namespace openefs::cli {
 

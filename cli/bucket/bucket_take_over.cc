@@ -2,13 +2,14 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
-#include "host/stores/bucket_command.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/file_systems/bucket/sole_writer.h"
+#include "host/stores/bucket_command.h"
 
 namespace openefs::cli {
 namespace {

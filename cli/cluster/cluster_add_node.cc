@@ -3,9 +3,11 @@
 #include <cstdio>
 #include <memory>
 #include <string>
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/utf8_option.h"
 #include "cli/output/report.h"
+#include "cli/output/terminal.h"
 #include "control/cluster/groups/draining.h"
 #include "host/connection/cluster_connection.h"
 
@@ -21,13 +23,13 @@ struct AddNodeOptions {
 absl::Status AddNode(const AddNodeOptions& options) {
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return cluster.status();
-  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
+  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location, &Terminal());
   if (!admin.ok()) return admin.status();
   absl::Status status = admin->AddObserver(options.node, options.address);
   if (status.ok()) status = control::EndDraining(*cluster->client, options.node);
   if (!status.ok()) return status;
   std::printf("node %u is a member; groups are rebalanced onto it automatically\n", options.node);
-  WarnOfFewVoters(*admin);
+  WarnOfFewVoters(*admin, Terminal());
   return status;
 }
 

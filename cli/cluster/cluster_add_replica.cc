@@ -4,9 +4,11 @@
 #include <memory>
 #include <string>
 
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/utf8_option.h"
 #include "cli/output/report.h"
+#include "cli/output/terminal.h"
 #include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
@@ -19,7 +21,7 @@ struct AddOptions {
 };
 
 int RunAddReplica(const AddOptions& options) {
-  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
+  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location, &Terminal());
   if (!admin.ok()) return ReportError(admin.status());
   const absl::Status status = admin->Add(options.node, options.address);
   if (!status.ok()) return ReportError(status);

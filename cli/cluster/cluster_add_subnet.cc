@@ -5,10 +5,12 @@
 #include <vector>
 
 #include "cli/cluster/zone_range_change.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/zone_ranges.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
+#include "cli/output/terminal.h"
 #include "common/return_if_error.h"
 #include "host/connection/cluster_connection.h"
 #include "host/setup/floating_addresses.h"
@@ -38,8 +40,8 @@ absl::Status AddClusterSubnets(const AddSubnetOptions& options) {
   for (const control::ZoneSubnet& subnet : subnets) {
     SafePrintf("%s has the subnet %s\n", subnet.zone, subnet.cidr);
   }
-  WarnOfUnreachableRanges(*cluster->client);
-  return ReportZonesWithoutHolder(*cluster->client, subnets);
+  WarnOfUnreachableRanges(*cluster->client, Terminal());
+  return ReportZonesWithoutHolder(*cluster->client, subnets, Terminal());
 }
 
 }  // namespace

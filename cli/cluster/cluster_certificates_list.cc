@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "cli/cluster/host_survey.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/log.h"

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cli/cluster/host_survey.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/confirm.h"
 #include "cli/output/report.h"

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "cli/cluster/place_progress.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "control/cluster/membership/data_node_admin.h"

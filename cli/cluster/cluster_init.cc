@@ -11,16 +11,17 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "host/stores/store_directory.h"
 #include "cli/cluster/client_networks.h"
 #include "cli/cluster/first_mount.h"
 #include "cli/cluster/issue_token.h"
 #include "cli/cluster/next_steps.h"
 #include "cli/cluster/zone_range_change.h"
 #include "cli/input/command.h"
+#include "cli/input/host_flags.h"
 #include "cli/input/utf8_option.h"
 #include "cli/input/zone_ranges.h"
 #include "cli/output/report.h"
+#include "cli/output/terminal.h"
 #include "common/assign_or_return.h"
 #include "common/crypto/root_key.h"
 #include "common/files.h"
@@ -51,6 +52,7 @@
 #include "host/setup/root_key_file.h"
 #include "host/setup/start_roles.h"
 #include "host/setup/unused_flags.h"
+#include "host/stores/store_directory.h"
 
 namespace openefs::cli {
 namespace {
@@ -180,7 +182,7 @@ absl::Status WriteRoles(const InitOptions& options, const FirstHost& first,
 }
 
 absl::Status CheckInitFlagsApply(const InitOptions& options, const std::vector<HostRole>& roles) {
-  absl::Status status = CheckHostFlagsApply(options.host, roles);
+  absl::Status status = CheckHostFlagsApply(options.host, roles, Terminal());
   if (FindHostRole(roles, Role::kMetadata)->written) {
     status.Update(CheckFlagApplies(
         options.host, roles, "--lease-seconds", "lease_seconds", [&](const RoleConfig& config) {
@@ -198,11 +200,11 @@ absl::Status CheckInitFlagsApply(const InitOptions& options, const std::vector<H
 absl::Status RunPreflight(const InitOptions& options, const FirstHost& first,
                           const std::vector<HostRole>& roles) {
   OPENEFS_RETURN_IF_ERROR(CheckHostIsFit(options.host, roles));
-  WarnOfDoubtfulDisks(options.host, roles);
+  WarnOfDoubtfulDisks(options.host, roles, Terminal());
   if (const HostRole* const found = FindHostRole(roles, Role::kFrontend)) {
     HostRole planned = *found;
     if (!planned.written) Complete(options, first, &planned, /*data_nodes=*/nullptr);
-    WarnOfUnreachableRange(planned.config, first.subnets);
+    WarnOfUnreachableRange(planned.config, first.subnets, Terminal());
   }
   return absl::OkStatus();
 }
@@ -215,7 +217,8 @@ absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
   const absl::StatusOr<std::vector<SubnetConfig>> subnets = ParseZoneRanges(options.subnets);
   if (!subnets.ok()) return subnets.status();
   first.subnets = *subnets;
-  const absl::StatusOr<std::string> chosen = ChooseHostAddress(options.host, *roles, /*peer=*/"");
+  const absl::StatusOr<std::string> chosen =
+      ChooseHostAddress(options.host, *roles, /*peer=*/"", Terminal());
   if (!chosen.ok()) return chosen.status();
   const std::string& address = *chosen;
   if (!roles->empty()) {
@@ -232,7 +235,7 @@ absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
     return added;
   }
   OPENEFS_RETURN_IF_ERROR(
-      CheckOutsideSubnets(address, BoundHost(roles->front().config), first.subnets));
+      CheckOutsideSubnets(address, BoundHost(roles->front().config), first.subnets, Terminal()));
   if (absl::Status may = CheckNewRoles(*roles); !may.ok()) return may;
   if (options.hosts == 1) OPENEFS_RETURN_IF_ERROR(CheckHasAllRoles(*roles));
   if (absl::Status apply = CheckInitFlagsApply(options, *roles); !apply.ok()) return apply;
@@ -288,7 +291,7 @@ absl::Status SetUpNetwork(const InitOptions& options, const RoleConfig& config,
   }
   if (ranges.empty()) return absl::OkStatus();
   OPENEFS_RETURN_IF_ERROR(ChangeZoneRanges(client, {.subnets = ranges, .replaces = true}));
-  return config.joins ? ReportZonesWithoutHolder(client, ranges) : absl::OkStatus();
+  return config.joins ? ReportZonesWithoutHolder(client, ranges, Terminal()) : absl::OkStatus();
 }
 
 // What the cluster must know before anybody joins.
@@ -373,7 +376,8 @@ absl::Status Init(const InitOptions& options) {
                  EscapeUnprintable(options.host.config_dir).c_str());
     return absl::OkStatus();
   }
-  if (absl::Status started = StartRoles(options.host, *roles); !started.ok()) return started;
+  if (absl::Status started = StartRoles(options.host, *roles, Terminal()); !started.ok())
+    return started;
   const HostRole& metadata = *FindHostRole(*roles, Role::kMetadata);
   if (absl::Status serves = AwaitRole(options.host, metadata); !serves.ok()) return serves;
   OPENEFS_ASSIGN_OR_RETURN(
@@ -385,7 +389,7 @@ absl::Status Init(const InitOptions& options) {
     if (absl::Status serves = AwaitRole(options.host, role); !serves.ok()) return serves;
   }
   if (options.host.adopts)
-    AllowStoreDirectories(ConfigPath(options.host.config_dir, metadata.name));
+    AllowStoreDirectories(ConfigPath(options.host.config_dir, metadata.name), Terminal());
   std::fprintf(stderr,
                "Everything is encrypted with %s: save a copy where no disk of the cluster is.\n",
                EscapeUnprintable(metadata.config.root_key_file).c_str());

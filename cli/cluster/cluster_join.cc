@@ -16,12 +16,13 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "host/stores/store_directory.h"
 #include "cli/cluster/first_mount.h"
 #include "cli/cluster/issue_token.h"
 #include "cli/cluster/second_disk.h"
 #include "cli/input/command.h"
+#include "cli/input/host_flags.h"
 #include "cli/output/report.h"
+#include "cli/output/terminal.h"
 #include "common/calls/channel.h"
 #include "common/clock.h"
 #include "common/config/members_file.h"
@@ -50,6 +51,7 @@
 #include "host/setup/root_key_file.h"
 #include "host/setup/start_roles.h"
 #include "host/setup/unused_flags.h"
+#include "host/stores/store_directory.h"
 
 namespace openefs::cli {
 namespace {
@@ -188,7 +190,8 @@ class Join {
       PlanSecondDisk(options_.host, roles_, *new_disk).IgnoreError();
     if (absl::Status enrolled = EnrolNew(); !enrolled.ok()) return enrolled;
     if (absl::Status taken = TakeMetadata(); !taken.ok()) return taken;
-    if (auto apply = CheckHostFlagsApply(options_.host, roles_); !apply.ok()) return apply;
+    if (auto apply = CheckHostFlagsApply(options_.host, roles_, Terminal()); !apply.ok())
+      return apply;
     if (options_.host.no_start) {
       std::fprintf(stderr,
                    "wrote the configuration in %s; without --no-start the same command "
@@ -197,12 +200,13 @@ class Join {
       return absl::OkStatus();
     }
     if (absl::Status known = CheckKms(); !known.ok()) return known;
-    if (absl::Status started = StartRoles(options_.host, roles_); !started.ok()) return started;
+    if (absl::Status started = StartRoles(options_.host, roles_, Terminal()); !started.ok())
+      return started;
     for (const HostRole& role : roles_) {
       if (absl::Status serves = AwaitRole(options_.host, role); !serves.ok()) return serves;
     }
     if (const HostRole* const api = FindHostRole(roles_, Role::kControl))
-      AllowStoreDirectories(ConfigPath(options_.host.config_dir, api->name));
+      AllowStoreDirectories(ConfigPath(options_.host.config_dir, api->name), Terminal());
     return Tell();
   }
 
@@ -223,12 +227,12 @@ class Join {
       return absl::InvalidArgumentError("--az: replace AZ by this host's zone, such as az-b");
     if (absl::Status same = CheckSameAuthority(roles_, token_); !same.ok()) return same;
     const absl::StatusOr<std::string> address =
-        ChooseHostAddress(options_.host, roles_, token_.members.front());
+        ChooseHostAddress(options_.host, roles_, token_.members.front(), Terminal());
     if (!address.ok()) return address.status();
     address_ = *address;
     OPENEFS_RETURN_IF_ERROR(AddMissingRoles(options_.host, address_, &roles_));
     OPENEFS_RETURN_IF_ERROR(CheckHostIsFit(options_.host, roles_));
-    WarnOfDoubtfulDisks(options_.host, roles_);
+    WarnOfDoubtfulDisks(options_.host, roles_, Terminal());
     return absl::OkStatus();
   }
 
@@ -298,9 +302,9 @@ class Join {
     if (config.role == Role::kFrontend) {
       config.mount_target_interface =
           ChooseFloatingInterface(options_.host, config, !config.subnets.empty());
-      ReportZonesWithoutFailover(config, *network);
-      WarnOfUnreachableRange(config, config.subnets);
-      return CheckOutsideSubnets(address_, BoundHost(config), config.subnets);
+      ReportZonesWithoutFailover(config, *network, Terminal());
+      WarnOfUnreachableRange(config, config.subnets, Terminal());
+      return CheckOutsideSubnets(address_, BoundHost(config), config.subnets, Terminal());
     }
     return absl::OkStatus();
   }
@@ -325,7 +329,7 @@ class Join {
 
   // Those that vote now: the configuration may name some that are gone.
   static absl::StatusOr<std::vector<MetadataNodeConfig>> FindMembers(const std::string& config) {
-    auto nodes = ConnectToReplicas({.config = config});
+    auto nodes = ConnectToReplicas({.config = config}, &Terminal());
     if (!nodes.ok()) return nodes.status();
     if (absl::Status led = nodes->AwaitLeaders(); !led.ok()) return led;
     return control::FirstVoters(*nodes);

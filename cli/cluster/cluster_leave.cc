@@ -15,6 +15,7 @@
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
+#include "cli/output/terminal.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
 #include "control/cluster/groups/draining.h"
@@ -145,7 +146,7 @@ class Leave {
   absl::Status CheckReplicas() const {
     const HostRole* own = FindHostRole(roles_, Role::kMetadata);
     if (own == nullptr) return absl::OkStatus();
-    auto nodes = ConnectToReplicas({.config = config_});
+    auto nodes = ConnectToReplicas({.config = config_}, &Terminal());
     if (!nodes.ok()) return nodes.status();
     OPENEFS_RETURN_IF_ERROR(nodes->AwaitLeaders());
     return control::CheckReplicaMayLeave(*nodes, own->config.node_id);
@@ -225,14 +226,14 @@ class Leave {
       });
     if (removed.ok()) return removed;
     // What it has is needed: it serves again, as does the front-end.
-    const absl::Status back = StartRoles(options_.host, roles_);
+    const absl::Status back = StartRoles(options_.host, roles_, Terminal());
     return back.ok() ? removed : back;
   }
 
   absl::Status RemoveReplica() {
     const HostRole* own = FindHostRole(roles_, Role::kMetadata);
     if (own == nullptr) return absl::OkStatus();
-    auto nodes = ConnectToReplicas({.config = config_});
+    auto nodes = ConnectToReplicas({.config = config_}, &Terminal());
     if (!nodes.ok()) return nodes.status();
     if (absl::Status handed = nodes->HandOver(own->config.node_id); !handed.ok()) return handed;
     const absl::Status removed =

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/minutes.h"
 #include "cli/input/not_empty.h"

@@ -6,13 +6,13 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/shards.h"
 #include "control/cluster/groups/migration.h"
 #include "host/connection/cluster_connection.h"
-#include "metadata/client/legacy_paths.h"
 
 namespace openefs::cli {
 namespace {
@@ -110,13 +110,6 @@ absl::Status Migrate(const MigrateOptions& options) {
           control::CheckDestination(*state, *fs, options.group, options.fewer_replicas);
       !fits.ok())
     return fits;
-  const auto paths = metadata::LegacyPaths(*state);
-  if (paths.size() > 1 && paths.contains(fs->fs_id())) {
-    std::fprintf(stderr,
-                 "WARNING: SERVER:/fs-ID reaches only file systems in the group of %s. Such mounts "
-                 "of others become stale: use mount targets, or migrate back.\n",
-                 metadata::OldestFileSystem(*state).name().c_str());
-  }
   return Begin(*cluster->client, *fs, options);
 }
 

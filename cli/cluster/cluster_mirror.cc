@@ -11,6 +11,7 @@
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
+#include "cli/output/terminal.h"
 #include "common/assign_or_return.h"
 #include "common/clock.h"
 #include "common/config/print_role_config.h"
@@ -39,7 +40,7 @@ struct MirrorOptions {
 };
 
 absl::StatusOr<pb::MetadataNodeStatus> AskOwnNode(const std::string& config, NodeId node) {
-  OPENEFS_ASSIGN_OR_RETURN(auto nodes, ConnectToReplicas({.config = config}));
+  OPENEFS_ASSIGN_OR_RETURN(auto nodes, ConnectToReplicas({.config = config}, &Terminal()));
   if (!nodes.nodes().contains(node))
     return absl::UnavailableError("the metadata node does not answer");
   return nodes.nodes().at(node);
@@ -131,7 +132,7 @@ absl::Status SetUpMirror(const MirrorOptions& options) {
                         node.mirror().state() == MirrorState::FAILING;
   if (restarts || wanted != before)
     OPENEFS_RETURN_IF_ERROR(ConfigureMirror(options.host, metadata));
-  if (restarts) OPENEFS_RETURN_IF_ERROR(RestartRoles(options.host, {metadata}));
+  if (restarts) OPENEFS_RETURN_IF_ERROR(RestartRoles(options.host, {metadata}, Terminal()));
   OPENEFS_RETURN_IF_ERROR(AwaitMirror(options.host, metadata));
   SafePrintf("the metadata is mirrored in %s\n", metadata.config.mirror_dir);
   return absl::OkStatus();

@@ -6,8 +6,10 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
+#include "cli/output/terminal.h"
 #include "control/cluster/groups/draining.h"
 #include "control/cluster/membership/metadata_places.h"
 #include "control/core/records/maintenance_record.h"
@@ -22,7 +24,7 @@ struct RemoveReplicaOptions {
 };
 
 int RunRemoveReplica(const RemoveReplicaOptions& options) {
-  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
+  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location, &Terminal());
   if (!admin.ok()) return ReportError(admin.status());
   const std::string zone = admin->AzOf(options.node);
   if (zone.empty() && admin->AddressOf(options.node).empty()) {
@@ -43,7 +45,7 @@ int RunRemoveReplica(const RemoveReplicaOptions& options) {
   if (status.ok()) status = control::LeaveMetadataPlace(records, zone);
   if (!status.ok()) return ReportError(status);
   std::printf("node %u was removed from all groups; its process can be stopped\n", options.node);
-  WarnOfFewVoters(*admin);
+  WarnOfFewVoters(*admin, Terminal());
   return 0;
 }
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/cluster/lost_blobs.h"
 #include "cli/cluster/place_progress.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/return_if_error.h"

@@ -12,6 +12,7 @@
 #include "cli/cluster/host_survey.h"
 #include "cli/cluster/issue_token.h"
 #include "cli/cluster/lost_blobs.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/confirm.h"
 #include "cli/output/report.h"

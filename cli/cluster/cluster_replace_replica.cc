@@ -5,9 +5,11 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/utf8_option.h"
 #include "cli/output/report.h"
+#include "cli/output/terminal.h"
 #include "control/cluster/membership/metadata_places.h"
 #include "host/connection/cluster_connection.h"
 
@@ -26,7 +28,7 @@ absl::Status ReplaceReplica(const ReplaceReplicaOptions& options) {
     return absl::InvalidArgumentError(
         "a replica that lost its data cannot reuse its id: --with needs a new one");
   }
-  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
+  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location, &Terminal());
   if (!admin.ok()) return admin.status();
   const std::string zone = admin->AzOf(options.node);
   if (zone.empty() && admin->AddressOf(options.node).empty()) {

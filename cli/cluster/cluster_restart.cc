@@ -21,7 +21,6 @@
 #include "control/core/records/system_client.h"
 #include "host/connection/cluster_connection.h"
 #include "host/connection/role_security.h"
-#include "host/roles/plaintext.h"
 #include "host/setup/addresses.h"
 #include "host/setup/host_options.h"
 #include "host/setup/host_roles.h"
@@ -106,7 +105,7 @@ absl::Status Restart(const RestartOptions& options) {
   for (const auto& [role, runs] : roles) {  // one that would not start again is not stopped
     const absl::Status fit =
         CheckEncrypts(role.config, ConfigPath(options.host.config_dir, role.name));
-    if (!fit.ok() && !legacy::IsOfPlaintextCluster(role.config)) return fit;
+    if (!fit.ok()) return fit;
   }
   const std::string config = SpeakerConfig(options.host.config_dir, all->back());
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = config});

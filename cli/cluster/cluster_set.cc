@@ -8,6 +8,7 @@
 
 #include "absl/strings/numbers.h"
 #include "cli/cluster/client_networks.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/minutes.h"
 #include "cli/output/report.h"
@@ -21,7 +22,6 @@
 #include "control/file_systems/provisioning/host_access.h"
 #include "host/connection/cluster_connection.h"
 #include "metadata/client/client_networks.h"
-#include "metadata/rules.h"
 
 namespace openefs::cli {
 namespace {
@@ -52,13 +52,8 @@ control::SettingChanges SettingChangesOf(const SetOptions& options) {
 }
 
 absl::Status ChangeRecordedSettings(control::Draft& draft, const SetOptions& options) {
-  if (!options.first_file_system.empty()) {
-    OPENEFS_ASSIGN_OR_RETURN(auto replicas, ConnectToReplicas(options.location));
-    OPENEFS_ASSIGN_OR_RETURN(const auto system, replicas.AwaitSystemGroup());
-    if (system.rules() < metadata::kRulesClosedFirstFileSystem)
-      return absl::FailedPreconditionError("this setting needs `openefs cluster upgrade` first");
+  if (!options.first_file_system.empty())
     control::SetFirstFileSystemClosed(draft, options.first_file_system == "closed");
-  }
   if (!options.client_networks.empty())
     OPENEFS_RETURN_IF_ERROR(control::SetClientNetworks(draft, options.client_networks));
   if (!options.further_networks.empty())

@@ -9,12 +9,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "host/stores/store_directory.h"
 #include "cli/cluster/await_restart.h"
 #include "cli/input/command.h"
+#include "cli/input/host_flags.h"
 #include "cli/input/utf8_option.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
+#include "cli/output/terminal.h"
 #include "common/assign_or_return.h"
 #include "common/calls/channel.h"
 #include "common/clock.h"
@@ -35,6 +36,7 @@
 #include "host/setup/root_key_file.h"
 #include "host/setup/start_roles.h"
 #include "host/setup/units.h"
+#include "host/stores/store_directory.h"
 
 namespace openefs::cli {
 namespace {
@@ -42,8 +44,6 @@ namespace {
 // For a metadata node that should be running already.
 constexpr int64_t kRunningPeerMs = 10'000;
 constexpr int64_t kAskPeerAgainMs = 200;
-// The feature version of the first release that knows the generations of addresses.
-constexpr uint32_t kFirstRulesThatFollowMoves = 29;
 
 using KnownMembers = std::vector<MetadataNodeConfig>;
 
@@ -72,7 +72,7 @@ absl::StatusOr<HostMove> ChooseMove(const HostOptions& options, const RoleConfig
   const std::string bound = BoundHost(present);
   const bool is_default = bound == ChooseBindAddress({}, {}, AdvertisedHost(present));
   if (options.bind.empty() && !is_default && HasLocalAddress(bound)) move.bind = bound;
-  OPENEFS_RETURN_IF_ERROR(CheckHostAddress(options, move.address, move.bind));
+  OPENEFS_RETURN_IF_ERROR(CheckHostAddress(options, move.address, move.bind, Terminal()));
   if (options.no_start || HasLocalAddress(move.bind)) return move;
   return absl::FailedPreconditionError(absl::StrCat(
       "this host does not have the address ", move.bind,
@@ -132,11 +132,6 @@ absl::StatusOr<NodeId> LearnMembers(const SetAddressOptions& options,
   const control::MetadataNodes nodes = AskKnownMembers(*known, security);
   for (const auto& [id, status] : nodes.nodes()) {
     for (const MetadataNodeConfig& node : ListMembers(status)) MergeMember(node, known);
-    if (status.max_rules() >= kFirstRulesThatFollowMoves) continue;
-    std::fprintf(stderr,
-                 "warning: metadata node %u runs an older release. The other roles of its host "
-                 "follow a metadata node to a new address only after their upgrade\n",
-                 id);
   }
   return peer;
 }
@@ -177,7 +172,7 @@ absl::StatusOr<bool> MajorityAnswers(const HostOptions& options, const std::vect
 
 absl::Status RestartMovedRoles(const HostOptions& options, const calls::SecurityPtr& security) {
   OPENEFS_ASSIGN_OR_RETURN(const std::vector<HostRole> roles, ReadHostRoles(options.config_dir));
-  OPENEFS_RETURN_IF_ERROR(RestartRoles(options, roles));
+  OPENEFS_RETURN_IF_ERROR(RestartRoles(options, roles, Terminal()));
   if (UnitsAreMeant(options)) OPENEFS_RETURN_IF_ERROR(StartUnit("openefs.target"));
   OPENEFS_ASSIGN_OR_RETURN(const bool serves, MajorityAnswers(options, roles, security));
   if (!serves) {
@@ -189,7 +184,7 @@ absl::Status RestartMovedRoles(const HostOptions& options, const calls::Security
   }
   // A data disk that has not survived a move must not keep the backups from working.
   if (const HostRole* const api = FindHostRole(roles, Role::kControl); api != nullptr)
-    AllowStoreDirectories(ConfigPath(options.config_dir, api->name));
+    AllowStoreDirectories(ConfigPath(options.config_dir, api->name), Terminal());
   for (const HostRole& role : roles) OPENEFS_RETURN_IF_ERROR(AwaitRole(options, role));
   SafePrintf("%s serves in %s\n", options.address, roles.front().config.az);
   return absl::OkStatus();
@@ -217,7 +212,8 @@ absl::Status SetAddress(const SetAddressOptions& options) {
   const RoleConfig& first = roles.front().config;
   OPENEFS_ASSIGN_OR_RETURN(HostMove move, ChooseMove(host, first));
   if (const HostRole* api = FindHostRole(roles, Role::kControl))
-    OPENEFS_RETURN_IF_ERROR(CheckOutsideSubnets(move.address, move.bind, api->config.subnets));
+    OPENEFS_RETURN_IF_ERROR(
+        CheckOutsideSubnets(move.address, move.bind, api->config.subnets, Terminal()));
   OPENEFS_ASSIGN_OR_RETURN(const calls::SecurityPtr security, BorrowRoleSecurity(first));
   move.members = ReadKnownMembers(roles);
   OPENEFS_ASSIGN_OR_RETURN(const NodeId peer, LearnMembers(options, security, &move.members));

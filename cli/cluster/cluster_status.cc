@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "cli/cluster/status_text.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "common/text.h"

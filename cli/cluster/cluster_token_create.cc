@@ -6,7 +6,9 @@
 #include <vector>
 
 #include "cli/cluster/issue_token.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
+#include "cli/input/host_flags.h"
 #include "cli/input/minutes.h"
 #include "cli/output/notice.h"
 #include "cli/output/report.h"

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "control/cluster/enrolment/join_tokens.h"

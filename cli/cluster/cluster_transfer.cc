@@ -3,8 +3,10 @@
 #include <cstdio>
 #include <memory>
 
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
+#include "cli/output/terminal.h"
 #include "host/connection/cluster_connection.h"
 
 namespace openefs::cli {
@@ -17,7 +19,7 @@ struct TransferOptions {
 };
 
 int RunTransfer(const TransferOptions& options) {
-  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
+  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location, &Terminal());
   if (!admin.ok()) return ReportError(admin.status());
   const absl::Status status = admin->Transfer(options.to, [&](GroupId group) {
     return options.group < 0 || options.group == static_cast<int64_t>(group);

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <memory>
 
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "control/cluster/membership/upgrade.h"

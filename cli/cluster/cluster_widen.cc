@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <memory>
 
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"

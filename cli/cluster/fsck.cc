@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/bucket/bucket_check.h"
 #include "cli/cluster/damage_report.h"
+#include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"

@@ -7,6 +7,7 @@
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
+#include "cli/output/terminal.h"
 #include "control/cluster/enrolment/revocation.h"
 #include "control/cluster/membership/loss_check.h"
 #include "control/core/records/system_client.h"
@@ -35,7 +36,7 @@ bool IsEnforced(const control::MetadataNodes& replicas, const calls::NodeNames& 
 absl::StatusOr<HostSurvey> SurveyHosts(const ClusterLocation& location) {
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(location);
   if (!cluster.ok()) return cluster.status();
-  absl::StatusOr<control::ReplicaAdmin> replicas = ConnectToReplicas(location);
+  absl::StatusOr<control::ReplicaAdmin> replicas = ConnectToReplicas(location, &Terminal());
   if (!replicas.ok()) return replicas.status();
   if (!replicas->AwaitLeaders().ok()) {
     return absl::UnavailableError(

@@ -14,7 +14,6 @@
 #include "control/core/resources/mount_target_moves.h"
 #include "control/health/status/phrases.h"
 #include "metadata/client/mount_addresses.h"
-#include "metadata/rules.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {
@@ -63,17 +62,11 @@ absl::StatusOr<StrandedTargets> FindStrandedTargets(metadata::RecordStore& recor
 absl::Status ChangeZoneRanges(metadata::MetadataClient& client, const ZoneRangeChange& change) {
   OPENEFS_RETURN_IF_ERROR(control::CheckNewSubnets({}, change.subnets));
   OPENEFS_ASSIGN_OR_RETURN(const pb::ClusterState state, control::GetClusterState(client));
-  const bool can_change = state.rules() >= metadata::kRulesChangedSubnets;
-  if (!can_change && (change.moves_mount_targets || change.is_routed))
-    return absl::FailedPreconditionError("this needs `openefs cluster upgrade` first");
-  const auto is_ipv6 = [](const auto& range) { return FamilyOf(range.cidr) == IpFamily::kIpv6; };
-  if (state.rules() < metadata::kRulesIpv6 && std::ranges::any_of(change.subnets, is_ipv6))
-    return absl::FailedPreconditionError("an IPv6 range needs `openefs cluster upgrade` first");
   metadata::RecordStore records(&client);
   OPENEFS_ASSIGN_OR_RETURN(const StrandedTargets stranded, FindStrandedTargets(records, change));
-  OPENEFS_RETURN_IF_ERROR(control::AddSubnets(
-      records, state.map().cluster_id(), change.subnets,
-      {.replaces = can_change && change.replaces, .is_routed = change.is_routed}));
+  OPENEFS_RETURN_IF_ERROR(
+      control::AddSubnets(records, state.map().cluster_id(), change.subnets,
+                          {.replaces = change.replaces, .is_routed = change.is_routed}));
   std::map<std::string, std::string> new_ids;  // a mount target moves once for each family
   for (const auto& [target, cidr] : stranded) {
     std::string& id = new_ids.try_emplace(target.id(), target.id()).first->second;

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
+#include "cli/output/terminal.h"
 #include "common/ip_range.h"
 #include "host/roles/embedded_cluster.h"
 #include "host/roles/free_port.h"
@@ -34,7 +35,8 @@ void ChooseFreePorts(const CLI::App& dev, EmbeddedClusterOptions* options) {
 
 int RunDev(const EmbeddedClusterOptions& options) {
   BlockShutdownSignals();
-  absl::StatusOr<std::unique_ptr<EmbeddedCluster>> cluster = StartEmbeddedCluster(options);
+  absl::StatusOr<std::unique_ptr<EmbeddedCluster>> cluster =
+      StartEmbeddedCluster(options, &Terminal());
   if (!cluster.ok()) return ReportError(cluster.status());
   std::printf("%s\n", (*cluster)->mount_line().c_str());
   if (!(*cluster)->api_line().empty()) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <memory>
-#include <set>
 #include <vector>
 
 #include "absl/strings/escaping.h"
@@ -16,10 +15,10 @@
 #include "cli/input/command.h"
 #include "cli/input/efs_command.h"
 #include "cli/input/not_empty.h"
-#include "cli/legacy/file_systems.h"
 #include "cli/output/access_notice.h"
 #include "cli/output/download_notice.h"
 #include "cli/output/notice.h"
+#include "cli/output/terminal.h"
 #include "common/assign_or_return.h"
 #include "common/random.h"
 #include "common/text.h"
@@ -164,7 +163,8 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
     if (!options.json) std::printf("%s\n", id.c_str());
     return absl::OkStatus();
   }
-  auto available = options.source.empty() ? calls.AwaitFileSystem(id) : AwaitCopy(calls, id);
+  auto available =
+      options.source.empty() ? calls.AwaitFileSystem(id, Terminal()) : AwaitCopy(calls, id);
   if (!available.ok()) return available.status();
   if (!options.name.empty()) WarnOfDuplicateName(calls, id, options.name);
   if (!options.zone.empty()) WarnOfOneZone(options.zone);
@@ -186,20 +186,6 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
     if (!options.source.empty()) PrintInheritedAccessNotice(calls, id);
   }
   return absl::OkStatus();
-}
-
-int RunFsCreate(const CLI::App& command, const NewFsOptions& options) {
-  const auto with_api = [&](EfsCalls& calls) { return Create(calls, options); };
-  const std::set<std::string> basic = {"--config", "--data-dir", "--json", "--no-encryption",
-                                       "--quiet"};
-  const auto needs_api = [&](const CLI::Option* given) {
-    return !basic.contains(given->get_name());
-  };
-  if (std::ranges::any_of(command.parse_order(), needs_api))
-    return RunEfsCommand(options, with_api);
-  return legacy::RunWithOrWithoutApi(options, with_api, [&](metadata::MetadataClient& client) {
-    return legacy::CreateFileSystem(client, options, options.no_encryption);
-  });
 }
 
 void AddCopyOptions(CLI::App& create, NewFsOptions* options) {
@@ -266,7 +252,9 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
   create->add_flag("-q,--quiet", options->quiet, "Print only the id")->excludes("--json");
   create->add_flag("--tls", options->tls, "Print mount commands with xprtsec=tls")
       ->excludes("--json", "--quiet", "--no-mount-targets");
-  create->callback([create, options, exit_code] { *exit_code = RunFsCreate(*create, *options); });
+  create->callback([options, exit_code] {
+    *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Create(calls, *options); });
+  });
 }
 
 }  // namespace openefs::cli

@@ -8,7 +8,6 @@
 
 #include "cli/input/command.h"
 #include "cli/input/efs_command.h"
-#include "cli/legacy/file_systems.h"
 #include "cli/output/table.h"
 #include "common/volume_tags.h"
 
@@ -62,11 +61,8 @@ void AddFsListCommand(CLI::App& fs, int* exit_code) {
   auto quiet = std::make_shared<bool>(false);
   list->add_flag("-q,--quiet", *quiet, "Print only the ids")->excludes("--json");
   list->callback([options, quiet, exit_code] {
-    *exit_code = legacy::RunWithOrWithoutApi(
-        *options, [&](EfsCalls& calls) { return List(calls, options->json, *quiet); },
-        [&](metadata::MetadataClient& client) {
-          return legacy::ListFileSystems(client, *options);
-        });
+    *exit_code = RunEfsCommand(*options,
+                               [&](EfsCalls& calls) { return List(calls, options->json, *quiet); });
   });
 }
 

@@ -15,6 +15,7 @@
 #include "cli/input/not_empty.h"
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
+#include "cli/output/terminal.h"
 #include "common/assign_or_return.h"
 #include "common/clock.h"
 #include "common/return_if_error.h"
@@ -225,7 +226,7 @@ void PrintMountLines(EfsCalls& calls, const json::array& mount_targets, bool tls
     }
   }
   std::fflush(stdout);
-  WarnOfUnreachableRanges(calls.metadata());
+  WarnOfUnreachableRanges(calls.metadata(), Terminal());
 }
 
 }  // namespace openefs::cli

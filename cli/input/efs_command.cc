@@ -3,6 +3,7 @@
 #include <boost/json/serialize.hpp>
 #include <cstdio>
 
+#include "cli/input/cluster_location.h"
 #include "cli/output/report.h"
 #include "common/text.h"
 #include "control/file_systems/replication/peer_client.h"

@@ -7,7 +7,7 @@
 #include "control/file_systems/bucket/bucket_blobs.h"
 #include "metadata/secrets/bucket_record.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 std::unique_ptr<datastore::BlobClient> WithBucketForReading(
     std::unique_ptr<datastore::BlobClient> disks, metadata::MetadataClient* metadata,
@@ -36,4 +36,4 @@ std::unique_ptr<datastore::BlobClient> WithBucketForWriting(
                                                 .process = ToValidUtf8("control node " + name)});
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

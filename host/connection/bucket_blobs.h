@@ -9,7 +9,7 @@
 #include "metadata/client/metadata_client.h"
 #include "metadata/secrets/vault.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // `metadata` outlives the result. `name` tells the process from others of its role in status.
 std::unique_ptr<datastore::BlobClient> WithBucketForReading(
@@ -19,4 +19,4 @@ std::unique_ptr<datastore::BlobClient> WithBucketForWriting(
     std::unique_ptr<datastore::BlobClient> disks, metadata::MetadataClient* metadata,
     RootKeyPtr root_key, const std::string& name);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -1,14 +1,12 @@
 #include "host/connection/cluster_connection.h"
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
-#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <map>
 #include <utility>
 
-#include "cli/output/safe_printf.h"
+#include "absl/strings/str_cat.h"
 #include "common/calls/channel.h"
 #include "common/config/members_file.h"
 #include "common/config/role_config.h"
@@ -17,23 +15,11 @@
 #include "host/connection/metadata_members.h"
 #include "host/connection/role_security.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // A person waits for the answer.
 constexpr int64_t kPatienceMs = 10'000;
-
-// The configuration of a role of this host that may administer the cluster. Empty: there is none.
-// One that this user may not look at counts, so that the error names the cause.
-std::string FindHostConfig() {
-  const std::filesystem::path directory = HostConfigDirectory();
-  for (const char* name : {"control.yaml", "metadata.yaml"}) {
-    std::error_code unreadable;
-    if (std::filesystem::exists(directory / name, unreadable) || unreadable)
-      return directory / name;
-  }
-  return "";
-}
 
 // Where the metadata nodes are, and what to show them.
 absl::Status Find(const ClusterLocation& location, ClusterConnection& cluster) {
@@ -72,19 +58,14 @@ std::string HostConfigDirectory() {
   return chosen != nullptr && *chosen != 0 ? chosen : "/etc/openefs";
 }
 
-void AddClusterLocationOptions(CLI::App& command, ClusterLocation* location) {
-  command.add_option(
-      "--config", location->config,
-      "Configuration file of a metadata or control node (of any role in a cluster without TLS). "
-      "Default: this host's, in $OPENEFS_CONFIG_DIR or /etc/openefs, unless ./openefs-data exists");
-  command.add_option("--data-dir", location->data_dir, "Data directory of a running `openefs dev`")
-      ->capture_default_str();
-  command.parse_complete_callback([&command, location] {
-    if (command.count("--config") + command.count("--data-dir") > 0) return;
+std::string FindHostConfig() {
+  const std::filesystem::path directory = HostConfigDirectory();
+  for (const char* name : {"control.yaml", "metadata.yaml"}) {
     std::error_code unreadable;
-    if (!std::filesystem::exists(location->data_dir, unreadable))
-      location->config = FindHostConfig();
-  });
+    if (std::filesystem::exists(directory / name, unreadable) || unreadable)
+      return directory / name;
+  }
+  return "";
 }
 
 absl::StatusOr<ClusterConnection> ConnectToCluster(const ClusterLocation& location) {
@@ -104,28 +85,27 @@ absl::StatusOr<ClusterConnection> ConnectToCluster(const ClusterLocation& locati
   return cluster;
 }
 
-absl::StatusOr<control::ReplicaAdmin> ConnectToReplicas(const ClusterLocation& location) {
+absl::StatusOr<control::ReplicaAdmin> ConnectToReplicas(const ClusterLocation& location,
+                                                        Remarks* progress) {
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(location);
   if (!cluster.ok()) return cluster.status();
   std::map<NodeId, std::string> addresses;
   for (const RoleAddress& node : cluster->metadata_nodes) addresses[node.node_id] = node.address;
-  control::ReplicaAdmin admin(addresses, cluster->security, [](const std::string& line) {
-    SafePrintf("%s\n", line);
-    std::fflush(stdout);
+  control::ReplicaAdmin admin(addresses, cluster->security, [progress](const std::string& line) {
+    if (progress != nullptr) progress->Say(line);
   });
   if (absl::Status found = admin.Find(); !found.ok()) return found;
   return admin;
 }
 
-void WarnOfFewVoters(const control::MetadataNodes& nodes) {
+void WarnOfFewVoters(const control::MetadataNodes& nodes, Remarks& remarks) {
   const auto system = nodes.LeadersView(kSystemGroup);
   const auto first = nodes.LeadersView(kFirstNamespaceGroup);
   if (!system.ok() || !first.ok()) return;  // without a leader nobody knows
   const int voters = std::min(system->voters_size(), first->voters_size());
   if (voters >= 3) return;
-  std::printf(
-      "groups 0 and 1 have %d of 3 voters and tolerate no failure: add a voter with add-replica\n",
-      voters);
+  remarks.Say(absl::StrCat("groups 0 and 1 have ", voters,
+                           " of 3 voters and tolerate no failure: add a voter with add-replica"));
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

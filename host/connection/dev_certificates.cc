@@ -7,7 +7,7 @@
 #include "common/clock.h"
 #include "common/files.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // Each start makes new ones, and nothing renews them in between.
@@ -56,10 +56,7 @@ absl::StatusOr<calls::SecurityPtr> MakeDevSecurity(const std::string& data_dir,
 }
 
 absl::StatusOr<calls::SecurityPtr> BorrowDevSecurity(const std::string& data_dir) {
-  const calls::SecurityFiles files = FilesOf(data_dir, Role::kControl, 1);
-  std::error_code unknown;
-  if (!std::filesystem::exists(files.authority, unknown) && !unknown) return nullptr;
-  return calls::LoadSecurity(files);
+  return calls::LoadSecurity(FilesOf(data_dir, Role::kControl, 1));
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

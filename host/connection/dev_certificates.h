@@ -9,7 +9,7 @@
 #include "common/crypto/sealing_key.h"
 #include "common/tls/authority.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Makes the directory of certificates below `data_dir`, with that of the authority. Errors are one
 // line.
@@ -21,7 +21,7 @@ absl::StatusOr<calls::SecurityPtr> MakeDevSecurity(const std::string& data_dir,
                                                    const tls::Credential& authority,
                                                    const tls::Identity& identity);
 
-// That of its control node 1. Null: an earlier build runs there, which is called in clear.
+// That of its control node 1.
 absl::StatusOr<calls::SecurityPtr> BorrowDevSecurity(const std::string& data_dir);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -2,7 +2,6 @@
 
 #include <boost/json/serialize.hpp>
 #include <chrono>
-#include <cstdio>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -25,7 +24,7 @@
 #include "host/connection/find_root_key.h"
 #include "proto/efs_keys.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 namespace json = boost::json;
@@ -220,7 +219,7 @@ absl::StatusOr<pb::EfsFileSystem> EfsCalls::ReadFileSystem(const std::string& id
   return absl::NotFoundError("there is no file system " + id);
 }
 
-absl::StatusOr<json::object> EfsCalls::AwaitFileSystem(const std::string& id) {
+absl::StatusOr<json::object> EfsCalls::AwaitFileSystem(const std::string& id, Remarks& remarks) {
   const int64_t began_ms = SystemClock::Get()->MonotonicMs();
   bool announced = false;
   while (true) {
@@ -235,8 +234,7 @@ absl::StatusOr<json::object> EfsCalls::AwaitFileSystem(const std::string& id) {
                        " s: see `openefs cluster status`"));
     }
     if (waited_ms > kAnnounceWaitMs && !std::exchange(announced, true)) {
-      std::fprintf(stderr, "waiting for a control node and a metadata group to set up %s\n",
-                   id.c_str());
+      remarks.Note("waiting for a control node and a metadata group to set up " + id);
     }
     std::this_thread::sleep_for(kPause);
   }
@@ -255,4 +253,4 @@ absl::StatusOr<std::string> EfsCalls::FindSecurityGroup(const std::string& id_or
   return absl::NotFoundError("there is no security group " + id_or_name);
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

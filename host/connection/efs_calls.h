@@ -16,7 +16,7 @@
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // A file system is there in a second; a mount target once its front-end has looked, and its address
 // has rested (control/file_systems/provisioning/release_addresses.cc).
@@ -48,8 +48,8 @@ class EfsCalls {
   absl::StatusOr<pb::EfsFileSystem> ReadFileSystem(const std::string& id);
   absl::StatusOr<std::string> FindSecurityGroup(const std::string& id_or_name);
 
-  // Until it is "available"; a long wait is explained on standard error. DEADLINE_EXCEEDED.
-  absl::StatusOr<boost::json::object> AwaitFileSystem(const std::string& id);
+  // Until it is "available"; a long wait is explained. DEADLINE_EXCEEDED.
+  absl::StatusOr<boost::json::object> AwaitFileSystem(const std::string& id, Remarks& remarks);
 
   // Finds the root key and the outside KMS, as an API server has them. Without them these calls
   // encrypt nothing and open no key. Errors as FindRootKey's and FindKms's.
@@ -77,4 +77,4 @@ class EfsCalls {
   const ApiLimits limits_{UINT32_MAX, UINT32_MAX};
 };
 
-}  // namespace openefs::cli
+}  // namespace openefs

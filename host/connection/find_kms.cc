@@ -7,7 +7,7 @@
 #include "common/config/role_config.h"
 #include "control/web/outside_kms/outside_kms.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 absl::StatusOr<metadata::KeyServicePtr> FindKms(const ClusterLocation& location) {
   if (!location.config.empty()) {
@@ -23,4 +23,4 @@ absl::StatusOr<metadata::KeyServicePtr> FindKms(const ClusterLocation& location)
   return absl::InvalidArgumentError(absl::StrCat("OPENEFS_KMS: ", settings.status().message()));
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

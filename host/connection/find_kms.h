@@ -5,10 +5,10 @@
 #include "host/connection/cluster_connection.h"
 #include "metadata/secrets/key_service.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // By the configuration that leads to the cluster, or OPENEFS_KMS for `openefs dev`. Null: neither
 // names one.
 absl::StatusOr<metadata::KeyServicePtr> FindKms(const ClusterLocation& location);
 
-}  // namespace openefs::cli
+}  // namespace openefs

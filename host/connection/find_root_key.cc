@@ -8,7 +8,7 @@
 #include "host/connection/own_root_key.h"
 #include "metadata/secrets/root_key_claim.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 absl::StatusOr<RootKeyPtr> Load(const std::string& file, metadata::RecordStore& records) {
@@ -45,4 +45,4 @@ absl::StatusOr<RootKeyPtr> FindRootKey(const ClusterLocation& location,
       "OPENEFS_ROOT_KEY_FILE for `openefs dev`");
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

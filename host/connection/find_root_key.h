@@ -8,7 +8,7 @@
 #include "host/connection/cluster_connection.h"
 #include "metadata/client/record_store.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // The file that the configuration names, or that of `openefs dev`. "": the location leads to none.
 absl::StatusOr<std::string> FindRootKeyFile(const ClusterLocation& location);
@@ -20,4 +20,4 @@ absl::StatusOr<std::string> FindRootKeyFile(const ClusterLocation& location);
 absl::StatusOr<RootKeyPtr> FindRootKey(const ClusterLocation& location,
                                        metadata::RecordStore& records);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -7,7 +7,7 @@
 #include "common/hex.h"
 #include "common/random.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr size_t kIdBytes = 16;
@@ -31,4 +31,4 @@ absl::StatusOr<std::string> LoadOrCreateId(const std::string& path) {
   return id;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -5,9 +5,9 @@
 
 #include "absl/status/statusor.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // The id kept in `path`; makes one, durably, if the file is not there.
 absl::StatusOr<std::string> LoadOrCreateId(const std::string& path);
 
-}  // namespace openefs::cli
+}  // namespace openefs

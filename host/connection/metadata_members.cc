@@ -10,7 +10,7 @@
 #include "common/mutex.h"
 #include "common/timers.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // A replica that takes another's place is found before clients run out of patience; asking costs
@@ -218,4 +218,4 @@ std::unique_ptr<FollowingClient> FollowMetadataMembers(
       addresses, std::move(cluster_id), std::move(security), options, std::move(members_file));
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

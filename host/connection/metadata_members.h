@@ -15,7 +15,7 @@
 #include "metadata/client/metadata_client.h"
 #include "metadata/secrets/vault.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 class FollowingClient : public metadata::MetadataClient {
  public:
@@ -40,4 +40,4 @@ std::unique_ptr<FollowingClient> FollowMetadataMembers(
     calls::SecurityPtr security, const metadata::MetadataClientOptions& options,
     std::string members_file = "");
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 std::string MountLine(const std::string& address, int port, bool tls, const std::string& directory,
                       bool needs_ipv6) {
@@ -30,4 +30,4 @@ bool IsAnyAddress(const std::string& address) {
   return address == "0.0.0.0" || address == "::" || address == "[::]";
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

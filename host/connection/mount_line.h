@@ -3,7 +3,7 @@
 
 #include <string>
 
-namespace openefs::cli {
+namespace openefs {
 
 // With the options that EFS recommends, but from a privileged port, which every file system
 // accepts. `address` is an IP address or a name. `tls`: by RFC 9289. `needs_ipv6`: the name leads
@@ -19,4 +19,4 @@ std::string MountDirectoryOf(const std::string& id, const std::string& name);
 // any of them.
 bool IsAnyAddress(const std::string& address);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -10,7 +10,7 @@
 #include "common/log.h"
 #include "common/paths.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr char kNameAnother[] = ": pass --root-key-file with a persistent path outside it";
@@ -119,4 +119,4 @@ absl::StatusOr<RootKeyPtr> OwnRootKey(const std::string& named, const std::strin
   return key;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

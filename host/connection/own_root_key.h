@@ -6,7 +6,7 @@
 #include "absl/status/statusor.h"
 #include "common/crypto/root_key.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Where the key is unless the user says otherwise: beside the directory, DIR.root-key. Earlier
 // builds made it in the directory, and one that is there still counts.
@@ -19,4 +19,4 @@ absl::StatusOr<RootKeyPtr> OwnRootKey(const std::string& named, const std::strin
 
 bool IsMountPoint(const std::string& directory);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -5,7 +5,7 @@
 #include "common/calls/channel.h"
 #include "common/clock.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 ConnectDataNode ConnectToEach(calls::SecurityPtr security, std::shared_ptr<calls::Router> router) {
@@ -33,4 +33,4 @@ std::unique_ptr<datastore::BlobClient> MakeRemoteBlobClient(
                                    SystemClock::Get());
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

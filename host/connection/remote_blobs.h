@@ -10,7 +10,7 @@
 #include "datastore/client/data_node_client.h"
 #include "proto/cluster.pb.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Connects in the background, by the address in the cluster map. `security` null: in clear.
 // With a `router`, calls go around broken links.
@@ -23,4 +23,4 @@ std::unique_ptr<datastore::BlobClient> MakeRemoteBlobClient(
     calls::SecurityPtr security, const datastore::BlobClientOptions& options = {},
     std::shared_ptr<calls::Router> router = nullptr);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -5,7 +5,7 @@
 #include "absl/strings/str_split.h"
 #include "common/files.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 std::string PathIn(const std::string& data_dir) { return data_dir + "/metadata-addresses"; }
@@ -40,4 +40,4 @@ absl::StatusOr<std::vector<RoleAddress>> ReadRoleAddresses(const std::string& da
   return addresses;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

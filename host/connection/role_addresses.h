@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "common/ids.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 struct RoleAddress {
   NodeId node_id = 0;
@@ -23,4 +23,4 @@ absl::Status WriteRoleAddresses(const std::string& data_dir,
 // NOT_FOUND, in one clear line, where no `openefs dev` has ever run.
 absl::StatusOr<std::vector<RoleAddress>> ReadRoleAddresses(const std::string& data_dir);
 
-}  // namespace openefs::cli
+}  // namespace openefs

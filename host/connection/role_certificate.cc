@@ -9,7 +9,7 @@
 #include "common/tls/authority.h"
 #include "control/cluster/enrolment/certificate_file.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 namespace fs = std::filesystem;
@@ -63,4 +63,4 @@ absl::Status MakeFirstCertificates(const std::string& root_key_file, const std::
   return InstallCertificate(*credential, authority->certificate, config_path, config);
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

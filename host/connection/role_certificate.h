@@ -7,7 +7,7 @@
 #include "common/config/role_config.h"
 #include "common/tls/identity.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 tls::Identity IdentityOf(const RoleConfig& config);
 
@@ -22,4 +22,4 @@ absl::Status InstallCertificate(const std::string& credential, const std::string
 absl::Status MakeFirstCertificates(const std::string& root_key_file, const std::string& config_path,
                                    RoleConfig* config);
 
-}  // namespace openefs::cli
+}  // namespace openefs

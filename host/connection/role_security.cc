@@ -10,7 +10,7 @@
 #include "control/cluster/enrolment/revocation.h"
 #include "host/connection/role_certificate.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // A role that has the root key makes its certificate itself, where there is none or the last one
@@ -87,4 +87,4 @@ absl::StatusOr<calls::SecurityPtr> BorrowRoleSecurity(const RoleConfig& config) 
   return Load(config);
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -7,7 +7,7 @@
 #include "common/calls/security.h"
 #include "common/config/role_config.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // A line that was forgotten in `file` must not leave disks or calls in clear. FAILED_PRECONDITION
 // names it.
@@ -22,4 +22,4 @@ absl::StatusOr<calls::SecurityPtr> LoadRoleSecurity(const RoleConfig& config);
 // For a subcommand, which shows the certificate of whatever role the configuration is for.
 absl::StatusOr<calls::SecurityPtr> BorrowRoleSecurity(const RoleConfig& config);
 
-}  // namespace openefs::cli
+}  // namespace openefs

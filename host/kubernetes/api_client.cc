@@ -12,19 +12,18 @@
 #include "common/files.h"
 #include "common/host_port.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
-constexpr char kServiceAccountDirectory[] = "/var/run/secrets/kubernetes.io/serviceaccount/";
+constexpr char kServiceAccountDirectory[] = "/var/run/secrets/kubernetes.io/serviceaccount";
 constexpr int64_t kKubernetesCallMs = 10'000;
 constexpr int64_t kKubernetesRetryMs = 1'000;
 // An object has at most 1.5 MiB, so that a page always fits.
 constexpr int kKubernetesPageItems = 40;
 constexpr size_t kMaxKubernetesReplyBytes = size_t{64} << 20;
 
-absl::StatusOr<std::string> ReadServiceAccount(const char* name) {
-  OPENEFS_ASSIGN_OR_RETURN(const std::string text,
-                           ReadSmallFile(absl::StrCat(kServiceAccountDirectory, name)));
+absl::StatusOr<std::string> ReadServiceAccount(const std::string& account, const char* name) {
+  OPENEFS_ASSIGN_OR_RETURN(const std::string text, ReadSmallFile(absl::StrCat(account, "/", name)));
   return std::string(absl::StripAsciiWhitespace(text));
 }
 
@@ -45,21 +44,23 @@ absl::StatusOr<boost::json::value> ParseKubernetesReply(const control::HttpRespo
 absl::StatusOr<std::unique_ptr<KubernetesClient>> KubernetesClient::InPod(int64_t patience_ms) {
   const char* const host = std::getenv("KUBERNETES_SERVICE_HOST");
   const char* const port = std::getenv("KUBERNETES_SERVICE_PORT");
-  const absl::StatusOr<std::string> own_namespace = ReadServiceAccount("namespace");
+  const absl::StatusOr<std::string> own_namespace =
+      ReadServiceAccount(kServiceAccountDirectory, "namespace");
   if (host == nullptr || port == nullptr || !own_namespace.ok()) {
     return absl::FailedPreconditionError(
         "this command runs in a pod of the Helm chart: see docs/users/kubernetes.md");
   }
-  return std::make_unique<KubernetesClient>("https://" + JoinHostPort(host, port), *own_namespace,
-                                            patience_ms);
+  return std::make_unique<KubernetesClient>("https://" + JoinHostPort(host, port),
+                                            kServiceAccountDirectory, *own_namespace, patience_ms);
 }
 
-KubernetesClient::KubernetesClient(std::string origin, std::string own_namespace,
-                                   int64_t patience_ms)
+KubernetesClient::KubernetesClient(std::string origin, std::string account,
+                                   std::string own_namespace, int64_t patience_ms)
     : origin_(std::move(origin)),
+      account_(std::move(account)),
       namespace_(std::move(own_namespace)),
       patience_ms_(patience_ms),
-      http_(absl::StrCat(kServiceAccountDirectory, "ca.crt"), std::make_shared<StopSignal>(),
+      http_(account_ + "/ca.crt", std::make_shared<StopSignal>(),
             {.timeout_ms = kKubernetesCallMs, .max_response_bytes = kMaxKubernetesReplyBytes}) {}
 
 std::string KubernetesClient::Namespaced(const std::string& resource) const {
@@ -104,7 +105,7 @@ absl::StatusOr<boost::json::value> KubernetesClient::Call(const char* method,
                                                           const std::string& path,
                                                           std::string body) {
   // Kubelet replaces the token before it expires.
-  OPENEFS_ASSIGN_OR_RETURN(const std::string token, ReadServiceAccount("token"));
+  OPENEFS_ASSIGN_OR_RETURN(const std::string token, ReadServiceAccount(account_, "token"));
   control::HttpRequest request;
   request.method = method;
   request.target = path;
@@ -138,4 +139,4 @@ boost::json::array ItemsAt(const boost::json::value& object, const std::string& 
   return found != nullptr && found->is_array() ? found->get_array() : boost::json::array();
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "control/web/http/http_client.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Blocking; one thread. Errors have the server's message. NOT_FOUND; ABORTED: the object exists
 // already, or has changed since it was read; UNAVAILABLE: no answer within the client's patience.
@@ -19,7 +19,9 @@ class KubernetesClient {
   // With the service account of this process's pod. FAILED_PRECONDITION: it runs in none.
   static absl::StatusOr<std::unique_ptr<KubernetesClient>> InPod(int64_t patience_ms);
 
-  KubernetesClient(std::string origin, std::string own_namespace, int64_t patience_ms);
+  // `account` is the directory with the files `token` and `ca.crt`.
+  KubernetesClient(std::string origin, std::string account, std::string own_namespace,
+                   int64_t patience_ms);
 
   const std::string& own_namespace() const { return namespace_; }
   // "/api/v1/namespaces/NAMESPACE/secrets" for "secrets".
@@ -40,6 +42,7 @@ class KubernetesClient {
                                           std::string body = "");
 
   const std::string origin_;
+  const std::string account_;
   const std::string namespace_;
   const int64_t patience_ms_;
   control::HttpClient http_;
@@ -49,4 +52,4 @@ class KubernetesClient {
 std::string TextAt(const boost::json::value& object, const std::string& pointer);
 boost::json::array ItemsAt(const boost::json::value& object, const std::string& pointer);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -7,15 +7,15 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
-#include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "common/stop_signal.h"
 #include "host/kubernetes/cluster_record.h"
 #include "host/kubernetes/volume_class.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr size_t kMostPodsOnVolumes = 3;
@@ -67,11 +67,12 @@ boost::json::value ResourcesOfSize(const std::string& size) {
   return resources;
 }
 
-absl::Status ResizeClaim(KubernetesClient& api, const std::string& claim, const std::string& size) {
+absl::Status ResizeClaim(KubernetesClient& api, const std::string& claim, const std::string& size,
+                         Remarks& remarks) {
   boost::json::object patch;
   patch["spec"].emplace_object()["resources"] = ResourcesOfSize(size);
   OPENEFS_RETURN_IF_ERROR(api.Patch(ClaimPath(api, claim), patch));
-  SafePrintf("the claim %s grows to %s\n", claim, size);
+  remarks.Say(absl::StrFormat("the claim %s grows to %s", claim, size));
   return absl::OkStatus();
 }
 
@@ -94,12 +95,12 @@ absl::Status CreateClaim(KubernetesClient& api, const std::string& claim, const 
 
 // The pod enlarges the claim once it is bound.
 absl::Status AdoptVolume(KubernetesClient& api, const std::string& claim, const std::string& size,
-                         const boost::json::value& volume) {
+                         const boost::json::value& volume, Remarks& remarks) {
   const std::string name = TextAt(volume, "/metadata/name");
   boost::json::object patch;
   patch["spec"].emplace_object()["claimRef"] = {{"uid", nullptr}, {"resourceVersion", nullptr}};
   OPENEFS_RETURN_IF_ERROR(api.Patch("/api/v1/persistentvolumes/" + name, patch));
-  SafePrintf("the claim %s gets its volume %s again\n", claim, name);
+  remarks.Say(absl::StrFormat("the claim %s gets its volume %s again", claim, name));
   return CreateClaim(api, claim,
                      std::min(size, TextAt(volume, "/spec/capacity/storage"), IsSmaller),
                      TextAt(volume, "/spec/storageClassName"), name);
@@ -181,23 +182,24 @@ absl::Status CheckBlockVolumes(const std::string& name, const BlockVolumeOptions
 }
 
 absl::Status ProvideBlockVolumes(KubernetesClient& api, const std::string& name,
-                                 const BlockVolumeOptions& wanted, const BlockVolumes& present) {
+                                 const BlockVolumeOptions& wanted, const BlockVolumes& present,
+                                 Remarks& remarks) {
   for (const auto& [claim, size] : SizesByClaim(name, wanted)) {
     const auto found = present.claims.find(claim);
     if (present.retained.contains(claim)) {
-      OPENEFS_RETURN_IF_ERROR(AdoptVolume(api, claim, size, present.retained.at(claim)));
+      OPENEFS_RETURN_IF_ERROR(AdoptVolume(api, claim, size, present.retained.at(claim), remarks));
     } else if (found == present.claims.end()) {
       OPENEFS_RETURN_IF_ERROR(CreateClaim(api, claim, size, VolumeClassName(api, name), ""));
     } else if (IsBound(found->second) && RequestOf(found->second) != size &&
                IsSmaller(TextAt(found->second, "/status/capacity/storage"), size)) {
-      OPENEFS_RETURN_IF_ERROR(ResizeClaim(api, claim, size));
+      OPENEFS_RETURN_IF_ERROR(ResizeClaim(api, claim, size, remarks));
     }
   }
   return absl::OkStatus();
 }
 
 absl::Status FreeClaimTemplates(KubernetesClient& api, const std::string& name,
-                                const BlockVolumeOptions& wanted) {
+                                const BlockVolumeOptions& wanted, Remarks& remarks) {
   const std::string path =
       absl::StrCat("/apis/apps/v1/namespaces/", api.own_namespace(), "/statefulsets/", name);
   const auto differs = [&](const boost::json::value& claim) {
@@ -213,7 +215,8 @@ absl::Status FreeClaimTemplates(KubernetesClient& api, const std::string& name,
       if (std::ranges::none_of(ItemsAt(*present, "/spec/volumeClaimTemplates"), differs))
         return absl::OkStatus();
       OPENEFS_RETURN_IF_ERROR(api.Delete(path + "?propagationPolicy=Orphan"));
-      SafePrintf("the StatefulSet %s is replaced for its new sizes; its pods keep running\n", name);
+      remarks.Say(absl::StrFormat(
+          "the StatefulSet %s is replaced for its new sizes; its pods keep running", name));
     }
     StopSignal().Sleep(kOrphanPollMs);
   }
@@ -221,10 +224,11 @@ absl::Status FreeClaimTemplates(KubernetesClient& api, const std::string& name,
       absl::StrCat("the StatefulSet ", name, " is still being deleted: repeat the upgrade"));
 }
 
-absl::Status EnlargeClaim(KubernetesClient& api, const std::string& claim,
-                          const std::string& size) {
+absl::Status EnlargeClaim(KubernetesClient& api, const std::string& claim, const std::string& size,
+                          Remarks& remarks) {
   OPENEFS_ASSIGN_OR_RETURN(const boost::json::value found, api.Get(ClaimPath(api, claim)));
-  return IsSmaller(RequestOf(found), size) ? ResizeClaim(api, claim, size) : absl::OkStatus();
+  return IsSmaller(RequestOf(found), size) ? ResizeClaim(api, claim, size, remarks)
+                                           : absl::OkStatus();
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

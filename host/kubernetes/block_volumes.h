@@ -7,9 +7,10 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "host/connection/remarks.h"
 #include "host/kubernetes/api_client.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 struct BlockVolumeOptions {
   std::string storage_class;  // empty: the pods use their nodes' directories
@@ -37,14 +38,16 @@ absl::Status CheckBlockVolumes(const std::string& name, const BlockVolumeOptions
 
 // Gives each pod claims of the wanted sizes. A deleted claim gets its retained volume again.
 absl::Status ProvideBlockVolumes(KubernetesClient& api, const std::string& name,
-                                 const BlockVolumeOptions& wanted, const BlockVolumes& present);
+                                 const BlockVolumeOptions& wanted, const BlockVolumes& present,
+                                 Remarks& remarks);
 
 // A lost claim returns with the size of its template, which cannot change. So a StatefulSet with
 // other sizes is deleted without its pods. Helm creates it again, and it adopts them as they run.
 absl::Status FreeClaimTemplates(KubernetesClient& api, const std::string& name,
-                                const BlockVolumeOptions& wanted);
+                                const BlockVolumeOptions& wanted, Remarks& remarks);
 
 // For a claim that the StatefulSet has made from its template. A larger one stays as it is.
-absl::Status EnlargeClaim(KubernetesClient& api, const std::string& claim, const std::string& size);
+absl::Status EnlargeClaim(KubernetesClient& api, const std::string& claim, const std::string& size,
+                          Remarks& remarks);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -12,7 +12,7 @@
 #include "common/hex.h"
 #include "common/return_if_error.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // Each lost race is another pod's success, and a starting pod changes the record a few times.
@@ -103,4 +103,4 @@ absl::StatusOr<ClusterRecord> ChangeClusterRecord(
   return stored;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "host/kubernetes/api_client.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 struct ClusterRecord {
   std::map<std::string, std::string> zones;            // of every pod, by its name
@@ -37,4 +37,4 @@ absl::StatusOr<ClusterRecord> ChangeClusterRecord(
     KubernetesClient& api, const std::string& name,
     const std::function<absl::Status(ClusterRecord&)>& change);
 
-}  // namespace openefs::cli
+}  // namespace openefs

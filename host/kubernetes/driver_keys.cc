@@ -14,7 +14,7 @@
 #include "metadata/client/each_record.h"
 #include "metadata/secrets/root_key_claim.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // Each node's kubelet needs up to two minutes to deliver a changed Secret.
@@ -79,4 +79,4 @@ absl::Status DriverKeys::UpdateUser(const Source& source, metadata::RecordStore&
   return absl::OkStatus();
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

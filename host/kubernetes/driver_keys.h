@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "metadata/client/record_store.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // One thread.
 class DriverKeys {
@@ -39,4 +39,4 @@ class DriverKeys {
   std::map<std::string, Installed> installed_;  // by user
 };
 
-}  // namespace openefs::cli
+}  // namespace openefs

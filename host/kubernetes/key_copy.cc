@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/sigv4.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 KeyCopy::KeyCopy(KubernetesClient* api, const std::string& name, std::string copy_namespace)
     : api_(api),
@@ -45,4 +45,4 @@ absl::Status KeyCopy::Keep(const std::string& key, const std::string& text) cons
                                       namespace_, ": ", status.message())};
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -7,7 +7,7 @@
 #include "absl/status/statusor.h"
 #include "host/kubernetes/api_client.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 inline constexpr char kRootKeyName[] = "root-key";
 inline constexpr char kRecoveryKeyName[] = "recovery-key";
@@ -29,4 +29,4 @@ class KeyCopy {
   std::string namespace_;
 };
 
-}  // namespace openefs::cli
+}  // namespace openefs

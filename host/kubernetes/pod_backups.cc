@@ -1,12 +1,12 @@
 #include "host/kubernetes/pod_backups.h"
 
 #include <string>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cli/backup/store_commands.h"
+#include "host/stores/attach_store.h"
+#include "host/stores/set_store.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr char kBackupsValue[] = "backups";
@@ -22,15 +22,16 @@ BackupStoreOptions StoreInValue(const boost::json::value& value, const std::stri
 }
 
 // Returns the first problem. A store that fails does not hold up the other.
-absl::Status ApplyBackupsValue(const ClusterLocation& cluster, const boost::json::value& value) {
+absl::Status ApplyBackupsValue(const ClusterLocation& cluster, const boost::json::value& value,
+                               Remarks& remarks) {
   absl::Status problem;
-  for (const auto& [key, run] :
-       {std::pair("store", &RunBackupSetStore), std::pair("attach", &RunBackupAttach)}) {
-    const std::string url = TextAt(value, absl::StrCat("/", key));
-    const absl::Status done =
-        url.empty() ? absl::OkStatus() : run(cluster, StoreInValue(value, url));
+  const auto note = [&problem](const char* key, const absl::Status& done) {
     problem.Update({done.code(), absl::StrCat(key, ": ", done.message())});
-  }
+  };
+  if (const std::string url = TextAt(value, "/store"); !url.empty())
+    note("store", RunSetStore({cluster, StoreInValue(value, url)}, remarks));
+  if (const std::string url = TextAt(value, "/attach"); !url.empty())
+    note("attach", RunAttach({cluster, StoreInValue(value, url)}, remarks));
   return problem;
 }
 
@@ -40,4 +41,4 @@ ChartValue BackupsValue() {
   return {kBackupsValue, {kPodRecoveryKeyFile, kPodBucketKeyFile}, &ApplyBackupsValue};
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

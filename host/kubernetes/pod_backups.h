@@ -3,8 +3,8 @@
 
 #include "host/kubernetes/pod_values.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 ChartValue BackupsValue();
 
-}  // namespace openefs::cli
+}  // namespace openefs

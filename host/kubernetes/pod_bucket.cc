@@ -6,15 +6,17 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
-#include "host/stores/bucket_command.h"
 #include "common/assign_or_return.h"
 #include "common/cold_bucket.h"
 #include "common/return_if_error.h"
 #include "common/sigv4.h"
 #include "host/connection/find_root_key.h"
+#include "host/stores/bucket_command.h"
+#include "host/stores/drain_bucket.h"
+#include "host/stores/set_bucket.h"
 #include "metadata/secrets/bucket_record.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr char kColdBucketValue[] = "coldBucket";
@@ -74,14 +76,14 @@ absl::StatusOr<bool> WasSetByChart(BucketCommand& command, const WantedBucket& w
 }
 
 // A `set` that fails may have taken effect, so no value counts as in effect until one succeeds.
-absl::Status SetWantedBucket(BucketCommand& command, const WantedBucket& wanted) {
+absl::Status SetWantedBucket(BucketCommand& command, const WantedBucket& wanted, Remarks& remarks) {
   metadata::RecordStore& records = command.records();
   OPENEFS_ASSIGN_OR_RETURN(const bool is_same, WasSetByChart(command, wanted));
   if (!is_same) {
     OPENEFS_RETURN_IF_ERROR(
         records.Change(metadata::RecordChange().Remove(kSetByChartKey)).status());
   }
-  if (const absl::Status set = RunBucketSet(wanted.options); !set.ok()) {
+  if (const absl::Status set = RunBucketSet(wanted.options, remarks); !set.ok()) {
     return {set.code(), absl::StrReplaceAll(set.message(), {{"run `openefs cluster bucket drain`",
                                                              "set coldBucket.drain=true"}})};
   }
@@ -89,29 +91,32 @@ absl::Status SetWantedBucket(BucketCommand& command, const WantedBucket& wanted)
 }
 
 // Of a cluster that has a bucket.
-absl::Status SetBucketIfChanged(BucketCommand& command, const WantedBucket& wanted) {
+absl::Status SetBucketIfChanged(BucketCommand& command, const WantedBucket& wanted,
+                                Remarks& remarks) {
   OPENEFS_ASSIGN_OR_RETURN(const bool is_same, WasSetByChart(command, wanted));
   OPENEFS_ASSIGN_OR_RETURN(const bool has_keys, BucketHasKeys(command, wanted.options));
-  return is_same && has_keys ? absl::OkStatus() : SetWantedBucket(command, wanted);
+  return is_same && has_keys ? absl::OkStatus() : SetWantedBucket(command, wanted, remarks);
 }
 
 // A drain may need new keys to get on. If they are refused, it goes on with the old ones.
-absl::Status DrainWantedBucket(BucketCommand& command, const WantedBucket& wanted) {
+absl::Status DrainWantedBucket(BucketCommand& command, const WantedBucket& wanted,
+                               Remarks& remarks) {
   OPENEFS_RETURN_IF_ERROR(
       command.records().Change(metadata::RecordChange().Put(kDrainByChartKey, "true")).status());
   if (!command.map().has_bucket()) return absl::OkStatus();
-  const absl::Status set =
-      wanted.options.store.url.empty() ? absl::OkStatus() : SetBucketIfChanged(command, wanted);
+  const absl::Status set = wanted.options.store.url.empty()
+                               ? absl::OkStatus()
+                               : SetBucketIfChanged(command, wanted, remarks);
   OPENEFS_RETURN_IF_ERROR(
-      RunBucketDrain({.location = wanted.options.location, .yes = true, .no_wait = true}));
+      RunBucketDrain({.location = wanted.options.location, .no_wait = true}, remarks));
   return set;
 }
 
-absl::Status UseWantedBucket(BucketCommand& command, const WantedBucket& wanted) {
+absl::Status UseWantedBucket(BucketCommand& command, const WantedBucket& wanted, Remarks& remarks) {
   OPENEFS_ASSIGN_OR_RETURN(const metadata::Record drain, command.records().Read(kDrainByChartKey));
   const bool was_drained_by_chart = drain.revision != 0;
   if (UsesBucket(command.map())) {
-    OPENEFS_RETURN_IF_ERROR(SetBucketIfChanged(command, wanted));
+    OPENEFS_RETURN_IF_ERROR(SetBucketIfChanged(command, wanted, remarks));
   } else {
     OPENEFS_ASSIGN_OR_RETURN(const bool is_same, WasSetByChart(command, wanted));
     if (is_same && !was_drained_by_chart) {
@@ -119,17 +124,19 @@ absl::Status UseWantedBucket(BucketCommand& command, const WantedBucket& wanted)
           "`openefs cluster bucket drain` has ended the bucket's use. Set coldBucket.drain=true, "
           "or raise coldBucket.revision to use it again");
     }
-    OPENEFS_RETURN_IF_ERROR(SetWantedBucket(command, wanted));
+    OPENEFS_RETURN_IF_ERROR(SetWantedBucket(command, wanted, remarks));
   }
   if (!was_drained_by_chart) return absl::OkStatus();
   return command.records().Change(metadata::RecordChange().Remove(kDrainByChartKey)).status();
 }
 
-absl::Status ApplyColdBucketValue(const ClusterLocation& cluster, const boost::json::value& value) {
+absl::Status ApplyColdBucketValue(const ClusterLocation& cluster, const boost::json::value& value,
+                                  Remarks& remarks) {
   const WantedBucket wanted = BucketInValue(cluster, value);
   if (wanted.options.store.url.empty() && !wanted.drains) return absl::OkStatus();
   OPENEFS_ASSIGN_OR_RETURN(const auto command, BucketCommand::Connect(cluster));
-  return wanted.drains ? DrainWantedBucket(*command, wanted) : UseWantedBucket(*command, wanted);
+  return wanted.drains ? DrainWantedBucket(*command, wanted, remarks)
+                       : UseWantedBucket(*command, wanted, remarks);
 }
 
 }  // namespace
@@ -138,4 +145,4 @@ ChartValue ColdBucketValue() {
   return {kColdBucketValue, {kPodColdBucketKeyFile}, &ApplyColdBucketValue};
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

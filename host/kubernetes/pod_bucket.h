@@ -6,8 +6,8 @@
 
 #include "host/kubernetes/pod_values.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 ChartValue ColdBucketValue();
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -16,7 +16,7 @@
 #include "common/log.h"
 #include "common/return_if_error.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // The user and group openefs of the image.
@@ -125,4 +125,4 @@ absl::Status PreparePodDirectories(const PodOptions& options) {
   return absl::OkStatus();
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

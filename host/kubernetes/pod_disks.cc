@@ -19,7 +19,7 @@
 #include "host/roles/role_process.h"
 #include "metadata/secrets/cluster_authority.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // 0: there is none.
@@ -132,4 +132,4 @@ absl::Status EnrolPodDisks(const PodOptions& options, const RoleConfig& speaker,
   return registered;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

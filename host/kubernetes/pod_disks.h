@@ -8,7 +8,7 @@
 #include "host/kubernetes/pod_roles.h"
 #include "metadata/client/metadata_client.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Stores and configures the data nodes that are missing. A pod that has lost its volume takes over
 // those that the cluster knows at its addresses: an intact disk returns with its data, and an empty
@@ -22,4 +22,4 @@ absl::Status EnrolPodDisks(const PodOptions& options, const RoleConfig& speaker,
 absl::StatusOr<std::set<std::string>> RetireRemovedDisks(const PodOptions& options,
                                                          const pb::ClusterMap& map);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -20,7 +20,7 @@
 #include "host/connection/metadata_members.h"
 #include "host/setup/addresses.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr size_t kPodClusterIdBytes = 16;
@@ -152,4 +152,4 @@ absl::Status JoinClusterInPod(const PodOptions& options, const ClusterRecord& re
   return StoreFirstRoles(options, record.zones.at(options.pod), std::move(cluster), /*joins=*/true);
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -8,7 +8,7 @@
 #include "host/kubernetes/cluster_record.h"
 #include "host/kubernetes/pod_roles.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Both store the metadata node last, so a pod that has one has all three.
 
@@ -18,4 +18,4 @@ absl::Status FoundClusterInPod(const PodOptions& options, const ClusterRecord& r
 // Asks the other pods, which must have a quorum.
 absl::Status JoinClusterInPod(const PodOptions& options, const ClusterRecord& record);
 
-}  // namespace openefs::cli
+}  // namespace openefs

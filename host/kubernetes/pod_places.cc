@@ -11,7 +11,7 @@
 #include "common/return_if_error.h"
 #include "control/file_systems/provisioning/first_file_system.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 absl::Status CheckVolumeStays(const KubernetesClient& api, const StateVolume& present,
@@ -125,4 +125,4 @@ absl::Status ChangeDisks(const std::map<std::string, std::string>& present,
   return absl::OkStatus();
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

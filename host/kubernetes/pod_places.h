@@ -9,7 +9,7 @@
 #include "host/kubernetes/cluster_record.h"
 #include "host/kubernetes/state_volumes.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 struct NodeOptions {
   std::vector<std::string> nodes;  // NAME or NAME=ZONE
@@ -34,4 +34,4 @@ absl::StatusOr<std::map<std::string, std::string>> ReadPresentDisks(KubernetesCl
 absl::Status ChangeDisks(const std::map<std::string, std::string>& present,
                          const std::map<std::string, std::string>& wanted, ClusterRecord& record);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -12,7 +12,7 @@
 #include "control/health/maintenance/assessment.h"
 #include "control/health/maintenance/host_window.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // As `openefs cluster maintenance check`, but blobs that await repair must keep their redundancy.
@@ -83,4 +83,4 @@ bool HasDiskDown(const pb::ClusterMap& map, const std::string& pod) {
   });
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -7,7 +7,7 @@
 #include "control/health/status/observation.h"
 #include "metadata/client/metadata_client.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // OK once its disks serve and any other pod may stop. Blocks.
 absl::Status CheckPodIsReady(control::Observation seen, const std::string& pod,
@@ -16,4 +16,4 @@ absl::Status CheckPodIsReady(control::Observation seen, const std::string& pod,
 // For both functions, a disk counts only until other disks have taken its slots.
 bool HasDiskDown(const pb::ClusterMap& map, const std::string& pod);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -2,7 +2,6 @@
 
 #include <yaml-cpp/yaml.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
 
@@ -18,7 +17,7 @@
 #include "host/setup/enrolled_role.h"
 #include "host/setup/host_mirror.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 HostOptions HostOfPod() {
@@ -83,15 +82,6 @@ bool IsMetadataStopped(const PodOptions& options) {
 }
 
 }  // namespace
-
-void AddPodOptions(CLI::App& command, PodOptions* options) {
-  command.add_option("--pod", options->pod, "Name of this pod and of its Service")->required();
-  command.add_option("--disk", options->disks, "Name of a data disk below /disks; repeat for each")
-      ->required();
-  command.add_flag("--mirror", options->has_mirror,
-                   "Mirror the metadata on a data disk; its container must mount them");
-  command.add_flag("--ipv6", options->has_ipv6_service, "The pod's Service has an IPv6 address");
-}
 
 std::string StatefulSetOf(const PodOptions& options) {
   return options.pod.substr(0, options.pod.rfind('-'));
@@ -194,4 +184,4 @@ absl::StatusOr<uint32_t> ReadInitialHosts() {
   return absl::DataLossError(InitialHostsPath() + " does not hold a number");
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -10,11 +10,7 @@
 #include "control/cluster/enrolment/enrol.h"
 #include "host/setup/host_roles.h"
 
-namespace CLI {
-class App;
-}  // namespace CLI
-
-namespace openefs::cli {
+namespace openefs {
 
 // Where the chart mounts its volumes.
 inline constexpr char kPodStateDirectory[] = "/var/lib/openefs";
@@ -24,10 +20,9 @@ inline constexpr char kPodRootKeyFile[] = "/run/openefs/keys/root-key";
 struct PodOptions {
   std::string pod;                 // its name, and its address
   std::vector<std::string> disks;  // each is mounted at /disks/NAME
-  bool has_mirror = false;         // the chart of 0.2.0 gives the metadata node no disk
+  bool has_mirror = false;         // the metadata node's container mounts the disks
   bool has_ipv6_service = false;
 };
-void AddPodOptions(CLI::App& command, PodOptions* options);
 std::string StatefulSetOf(const PodOptions& options);
 
 // In the order of ReadHostRoles, with the data nodes of disks that the pod no longer has.
@@ -58,4 +53,4 @@ absl::Status CheckPodSettings(Role role, const std::string& settings);
 absl::Status WriteInitialHosts(size_t hosts);
 absl::StatusOr<uint32_t> ReadInitialHosts();
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -1,7 +1,6 @@
 #include "host/kubernetes/pod_values.h"
 
 #include <boost/json/parse.hpp>
-#include <cstdio>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -14,7 +13,7 @@
 #include "host/kubernetes/cluster_record.h"
 #include "host/kubernetes/pod_roles.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr int64_t kValuesPollMs = 2'000;
@@ -37,8 +36,9 @@ BackupStoreOptions S3OptionsInValue(const char* name, const boost::json::value& 
 }
 
 PodValues::PodValues(std::unique_ptr<KubernetesClient> api, std::string name,
-                     const std::vector<ChartValue>& values, std::function<bool()> cluster_serves)
-    : api_(std::move(api)), name_(std::move(name)) {
+                     const std::vector<ChartValue>& values, std::function<bool()> cluster_serves,
+                     Remarks* remarks)
+    : api_(std::move(api)), name_(std::move(name)), remarks_(remarks) {
   for (const ChartValue& value : values) attempts_.push_back({value});
   worker_.StartEvery("pod-values", kValuesPollMs,
                      [this, cluster_serves = std::move(cluster_serves)] {
@@ -72,8 +72,7 @@ void PodValues::RepeatIfDue(Attempt& attempt) {
 
   boost::json::error_code none;
   const absl::Status applied = value.apply({.config = ConfigPath(kPodConfigDirectory, "control")},
-                                           boost::json::parse(text, none));
-  std::fflush(stdout);
+                                           boost::json::parse(text, none), *remarks_);
   attempt.inputs = std::move(inputs);
   attempt.problem = ToValidUtf8(absl::StrReplaceAll(applied.message(), {{"\n", " "}}));
   attempt.retry_ms = SystemClock::Get()->MonotonicMs() + kValuesRetryMs;
@@ -85,4 +84,4 @@ void PodValues::RepeatIfDue(Attempt& attempt) {
   }
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -11,19 +11,21 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "host/stores/store_options.h"
 #include "common/periodic_worker.h"
 #include "host/connection/cluster_connection.h"
+#include "host/connection/remarks.h"
 #include "host/kubernetes/api_client.h"
+#include "host/stores/store_options.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // A top-level value. The ConfigMap of the settings has it as NAME.json.
 struct ChartValue {
   const char* name;
   std::vector<const char*> key_files;  // where its Secrets are mounted
   // Runs when the pod starts, when the value or a key changes, and again while it fails.
-  absl::Status (*apply)(const ClusterLocation& cluster, const boost::json::value& value);
+  absl::Status (*apply)(const ClusterLocation& cluster, const boost::json::value& value,
+                        Remarks& remarks);
 };
 
 // The members that say how to reach an S3 server, which are the same in each value. Without a URL.
@@ -34,7 +36,8 @@ class PodValues {
  public:
   // `name` is that of the StatefulSet. Nothing is tried until `cluster_serves`.
   PodValues(std::unique_ptr<KubernetesClient> api, std::string name,
-            const std::vector<ChartValue>& values, std::function<bool()> cluster_serves);
+            const std::vector<ChartValue>& values, std::function<bool()> cluster_serves,
+            Remarks* remarks);
 
  private:
   struct Attempt {
@@ -45,11 +48,12 @@ class PodValues {
   };
 
   void Round();
-  static void RepeatIfDue(Attempt& attempt);
+  void RepeatIfDue(Attempt& attempt);
 
   // Constant.
   const std::unique_ptr<KubernetesClient> api_;
   const std::string name_;
+  Remarks* const remarks_;
 
   // The worker's.
   std::vector<Attempt> attempts_;        // the last of each value
@@ -58,4 +62,4 @@ class PodValues {
   PeriodicWorker worker_;  // last: it uses the rest
 };
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -2,7 +2,6 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/crypto/root_key.h"
 #include "common/random.h"
@@ -10,7 +9,7 @@
 #include "control/cluster/keys/access_key_admin.h"
 #include "host/kubernetes/key_copy.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 std::string RandomKeyText() {
@@ -19,8 +18,9 @@ std::string RandomKeyText() {
 
 // Returns the Secret's text under `key`. A missing Secret is created with `fresh`. If that is
 // empty, the error says that the Secret needs `content`.
-absl::StatusOr<std::string> ProvideSecret(KubernetesClient& api, const std::string& name,
-                                          const std::string& key, const std::string& fresh,
+absl::StatusOr<std::string> ProvideSecret(KubernetesClient& api, Remarks& remarks,
+                                          const std::string& name, const std::string& key,
+                                          const std::string& fresh,
                                           const std::string& content = "") {
   const std::string path = api.Namespaced("secrets/" + name);
   absl::StatusOr<boost::json::value> secret = api.Get(path);
@@ -30,7 +30,7 @@ absl::StatusOr<std::string> ProvideSecret(KubernetesClient& api, const std::stri
     made["stringData"].emplace_object()[key] = fresh;
     const absl::Status created = api.Create(api.Namespaced("secrets"), made);
     if (!created.ok() && !absl::IsAborted(created)) return created;
-    SafePrintf("created the Secret %s\n", name);
+    remarks.Say("created the Secret " + name);
     secret = api.Get(path);
   }
   if (absl::IsNotFound(secret.status())) {
@@ -45,13 +45,13 @@ absl::StatusOr<std::string> ProvideSecret(KubernetesClient& api, const std::stri
 }
 
 absl::Status ProvideRecoveryKey(KubernetesClient& api, const KeyCopy& copy,
-                                const SecretOptions& options, bool has_data) {
+                                const SecretOptions& options, bool has_data, Remarks& remarks) {
   if (options.recovery_key.empty()) return absl::OkStatus();
   OPENEFS_ASSIGN_OR_RETURN(std::string fresh, copy.Find(kRecoveryKeyName));
   if (fresh.empty() || !has_data) fresh = options.generates_recovery_key ? RandomKeyText() : "";
   OPENEFS_ASSIGN_OR_RETURN(
       const std::string text,
-      ProvideSecret(api, options.recovery_key, kRecoveryKeyName, fresh,
+      ProvideSecret(api, remarks, options.recovery_key, kRecoveryKeyName, fresh,
                     "the recovery key, and a new key would not open the backups"));
   return copy.Keep(kRecoveryKeyName, text);
 }
@@ -59,13 +59,14 @@ absl::Status ProvideRecoveryKey(KubernetesClient& api, const KeyCopy& copy,
 }  // namespace
 
 absl::StatusOr<SealingKey> ProvideSecrets(KubernetesClient& api, const std::string& name,
-                                          const SecretOptions& options, bool has_data) {
+                                          const SecretOptions& options, bool has_data,
+                                          Remarks& remarks) {
   const KeyCopy copy(&api, name, options.copy_namespace);
   OPENEFS_ASSIGN_OR_RETURN(const std::string kept, copy.Find(kRootKeyName));
   const std::string fresh_root_key = has_data ? kept : RandomKeyText();
   OPENEFS_ASSIGN_OR_RETURN(
       const std::string text,
-      ProvideSecret(api, options.root_key, kRootKeyName,
+      ProvideSecret(api, remarks, options.root_key, kRootKeyName,
                     options.generates_root_key ? fresh_root_key : "",
                     has_data ? "the root key, and a new key would not open the disks of the "
                                "earlier installation"
@@ -78,16 +79,16 @@ absl::StatusOr<SealingKey> ProvideSecrets(KubernetesClient& api, const std::stri
   OPENEFS_RETURN_IF_ERROR(copy.Keep(kRootKeyName, text));
   for (const std::string& secret : options.bucket_keys) {
     OPENEFS_RETURN_IF_ERROR(
-        ProvideSecret(api, secret, "credentials", "", "the bucket's keys").status());
+        ProvideSecret(api, remarks, secret, "credentials", "", "the bucket's keys").status());
   }
-  OPENEFS_RETURN_IF_ERROR(ProvideRecoveryKey(api, copy, options, has_data));
+  OPENEFS_RETURN_IF_ERROR(ProvideRecoveryKey(api, copy, options, has_data, remarks));
   for (const std::string& secret : options.access_keys) {
     const std::string fresh =
         absl::StrCat("[default]\naws_access_key_id = ", control::RandomAccessKeyId(),
                      "\naws_secret_access_key = ", control::RandomAccessSecret(), "\n");
-    OPENEFS_RETURN_IF_ERROR(ProvideSecret(api, secret, "credentials", fresh).status());
+    OPENEFS_RETURN_IF_ERROR(ProvideSecret(api, remarks, secret, "credentials", fresh).status());
   }
   return root_key;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -6,9 +6,10 @@
 
 #include "absl/status/statusor.h"
 #include "common/crypto/sealing_key.h"
+#include "host/connection/remarks.h"
 #include "host/kubernetes/api_client.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Names of Secrets. Those for backups may be empty.
 struct SecretOptions {
@@ -25,6 +26,7 @@ struct SecretOptions {
 // come from their copy, and no root key is made. `name` is that of the StatefulSet.
 // FAILED_PRECONDITION: the operator must create a Secret.
 absl::StatusOr<SealingKey> ProvideSecrets(KubernetesClient& api, const std::string& name,
-                                          const SecretOptions& options, bool has_data);
+                                          const SecretOptions& options, bool has_data,
+                                          Remarks& remarks);
 
-}  // namespace openefs::cli
+}  // namespace openefs

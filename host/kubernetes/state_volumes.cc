@@ -7,7 +7,7 @@
 #include "absl/strings/substitute.h"
 #include "common/assign_or_return.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr char kPersistentVolumes[] = "/api/v1/persistentvolumes";
@@ -87,4 +87,4 @@ absl::StatusOr<std::string> ReadNodeLabel(KubernetesClient& api, const std::stri
       absl::StrCat("there is no node ", node, ": use the names from `kubectl get nodes`"));
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -7,7 +7,7 @@
 #include "absl/status/statusor.h"
 #include "host/kubernetes/api_client.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 struct StateVolume {
   std::string pod;
@@ -28,4 +28,4 @@ absl::Status ProvideStateVolume(KubernetesClient& api, const StateVolume& volume
 absl::StatusOr<std::string> ReadNodeLabel(KubernetesClient& api, const std::string& node,
                                           const std::string& label);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/return_if_error.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr char kStorageClasses[] = "/apis/storage.k8s.io/v1/storageclasses";
@@ -83,4 +83,4 @@ absl::Status ProvideVolumeClass(KubernetesClient& api, const boost::json::object
   return absl::IsAborted(created) ? absl::OkStatus() : created;  // the first reply was lost
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

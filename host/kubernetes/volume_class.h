@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "host/kubernetes/api_client.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // `name` is that of the StatefulSet.
 std::string VolumeClassName(const KubernetesClient& api, const std::string& name);
@@ -20,4 +20,4 @@ absl::StatusOr<boost::json::object> PlanVolumeClass(KubernetesClient& api, const
 
 absl::Status ProvideVolumeClass(KubernetesClient& api, const boost::json::object& planned);
 
-}  // namespace openefs::cli
+}  // namespace openefs

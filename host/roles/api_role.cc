@@ -21,7 +21,7 @@
 #include "metadata/secrets/vault.h"
 #include "proto/efs_keys.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // The metadata service may not be there yet, or have rules from before there were records.
@@ -150,4 +150,4 @@ absl::Status ApiRole::Start() {
   return absl::OkStatus();
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -21,7 +21,7 @@
 #include "metadata/secrets/server_certificate.h"
 #include "proto/efs.pb.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // "10.0.1.41:2999", as configurations have it.
 control::HttpServerOptions ListenAt(const std::string& address_and_port,
@@ -80,4 +80,4 @@ class ApiRole {
   PeriodicWorker publisher_;  // last: it uses the rest
 };
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -11,7 +11,7 @@
 #include "common/file_system.h"
 #include "common/log.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 Ballast::Ballast(std::string directory, uint64_t reserve_bytes, uint64_t max_bytes)
     : directory_(std::move(directory)),
@@ -38,4 +38,4 @@ void Ballast::Tend() const {
   ::close(file);
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -8,7 +8,7 @@
 
 #include "common/periodic_worker.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 class Ballast {
  public:
@@ -28,4 +28,4 @@ class Ballast {
   PeriodicWorker worker_;
 };
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -8,7 +8,7 @@
 #include "control/core/records/system_client.h"
 #include "metadata/contract/usable_space.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // A third of the time after which the map says DOWN (MetadataServiceOptions::data_node_timeout_ms).
@@ -103,4 +103,4 @@ bool DataNodeAgent::Heartbeat() {
   return true;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

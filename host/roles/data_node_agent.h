@@ -13,7 +13,7 @@
 #include "proto/cluster.pb.h"
 #include "proto/datastore.pb.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 class DataNodeAgent {
  public:
@@ -51,4 +51,4 @@ class DataNodeAgent {
   PeriodicWorker worker_;
 };
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -10,7 +10,7 @@
 #include "host/connection/own_root_key.h"
 #include "metadata/secrets/root_key_claim.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 absl::Status SetDevBackupStore(metadata::RecordStore& records, const SealingKey& root_key,
                                const std::string& cluster_id, const std::string& data_dir) {
@@ -45,4 +45,4 @@ absl::Status SetDevBackupStore(metadata::RecordStore& records, const SealingKey&
       .status();
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

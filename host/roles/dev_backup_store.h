@@ -8,10 +8,10 @@
 #include "common/crypto/sealing_key.h"
 #include "metadata/client/record_store.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Leaves a store that the user has set. The default store follows a moved or copied DIR.
 absl::Status SetDevBackupStore(metadata::RecordStore& records, const SealingKey& root_key,
                                const std::string& cluster_id, const std::string& data_dir);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -1,5 +1,5 @@
 // A whole cluster in this process over simulated AZs: what `openefs dev` runs. Roles call each
-// other directly; everything else is the code of the separate processes.
+// other directly; they are assembled as in separate processes (role_environment.h).
 #pragma once
 
 #include <memory>
@@ -9,8 +9,9 @@
 
 #include "absl/status/statusor.h"
 #include "common/config/role_config.h"
+#include "host/connection/remarks.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 struct EmbeddedClusterOptions {
   std::string data_dir = "openefs-data";
@@ -62,6 +63,6 @@ class EmbeddedCluster {
 // Returns when it serves. One clear error for a taken port, a directory that cannot be used, is of
 // another version or shape, or is in use by another process.
 absl::StatusOr<std::unique_ptr<EmbeddedCluster>> StartEmbeddedCluster(
-    const EmbeddedClusterOptions& options);
+    const EmbeddedClusterOptions& options, Remarks* remarks);
 
-}  // namespace openefs::cli
+}  // namespace openefs

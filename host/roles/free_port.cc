@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr int kTries = 100;
@@ -35,4 +35,4 @@ int FreePort(int port) {
   return port;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -7,7 +7,7 @@
 #include "datastore/client/blob_client.h"
 #include "metadata/client/metadata_client.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // A Linux client repeats a request after 60 s (timeo=600), but one that hears NFS4ERR_DELAY pauses
 // for up to 15 s. So most outages are better waited for here, with room left for the answer.
@@ -35,4 +35,4 @@ inline datastore::BlobClientOptions FrontEndBlobOptions() {
   return options;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

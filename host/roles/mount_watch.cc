@@ -2,14 +2,10 @@
 
 #include <sys/stat.h>
 
-#include <cstdlib>
 #include <optional>
 #include <utility>
 
-#include "absl/status/status.h"
-#include "cli/output/report.h"
-
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr int64_t kMountWatchMs = 250;
@@ -22,8 +18,8 @@ std::optional<std::pair<dev_t, ino_t>> DeviceAndInode(const std::string& path) {
 
 }  // namespace
 
-MountWatch::MountWatch(const std::string& directory)
-    : directory_(directory), opened_(DeviceAndInode(directory)) {
+MountWatch::MountWatch(const std::string& directory, Abort abort)
+    : directory_(directory), abort_(std::move(abort)), opened_(DeviceAndInode(directory)) {
   worker_.StartEvery("mount-watch", kMountWatchMs, [this] { Check(); });
 }
 
@@ -33,8 +29,8 @@ void MountWatch::Check() {
   if (!opened_.has_value()) opened_ = now;  // the store has created it
   if (!now.has_value() || now == opened_) return;
   // An orderly shutdown would flush the open store into the other one's directory.
-  std::_Exit(ReportError(absl::AbortedError("another disk or directory has appeared at " +
-                                            directory_ + ": start the node again")));
+  abort_(absl::AbortedError("another disk or directory has appeared at " + directory_ +
+                            ": start the node again"));
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -9,7 +9,7 @@
 #include "control/core/records/system_client.h"
 #include "metadata/service/metadata_service.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // Longer than an election.
@@ -51,4 +51,4 @@ absl::Status CheckReplicasAreCurrent(const metadata::MetadataStatus& status) {
   return absl::OkStatus();
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

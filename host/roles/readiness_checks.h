@@ -11,7 +11,7 @@ class MetadataClient;
 struct MetadataStatus;
 }  // namespace openefs::metadata
 
-namespace openefs::cli {
+namespace openefs {
 
 // Reads from the system group, which needs its leader and a quorum.
 absl::Status CheckClusterAnswers(metadata::MetadataClient& client,
@@ -19,4 +19,4 @@ absl::Status CheckClusterAnswers(metadata::MetadataClient& client,
 
 absl::Status CheckReplicasAreCurrent(const metadata::MetadataStatus& status);
 
-}  // namespace openefs::cli
+}  // namespace openefs

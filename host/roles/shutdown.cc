@@ -4,7 +4,7 @@
 
 #include <csignal>
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 sigset_t ShutdownSignals() {
@@ -45,4 +45,4 @@ bool ShutdownSignalledWithin(int64_t wait_ms) {
 
 void RequestShutdown() { ::kill(::getpid(), SIGTERM); }
 
-}  // namespace openefs::cli
+}  // namespace openefs

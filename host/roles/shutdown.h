@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-namespace openefs::cli {
+namespace openefs {
 
 // Both hold for threads that are started afterwards, so they come before any.
 void BlockBrokenPipes();
@@ -21,4 +21,4 @@ bool ShutdownSignalledWithin(int64_t wait_ms);
 // Makes WaitForShutdownSignal return, as SIGTERM does. Any thread.
 void RequestShutdown();
 
-}  // namespace openefs::cli
+}  // namespace openefs

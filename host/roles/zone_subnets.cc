@@ -11,7 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "common/address_pool.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr int kAddressBits = 32;
@@ -55,4 +55,4 @@ absl::StatusOr<std::vector<control::ZoneSubnet>> ZoneSubnets(
       absl::StrCat(range, " has too few addresses for ", zones.size(), " zones"));
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

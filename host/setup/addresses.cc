@@ -19,7 +19,7 @@
 #include "common/interface_list.h"
 #include "common/ip_range.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 std::string ToText(const sockaddr* address, socklen_t length) {
@@ -127,4 +127,4 @@ std::string FindInterface(const std::string& address) {
   return "";
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -7,7 +7,7 @@
 #include "absl/status/statusor.h"
 #include "common/config/role_config.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // The ports that are taken where the operator names none. Further data nodes of a host have those
 // behind the first one's.
@@ -39,4 +39,4 @@ std::vector<std::string> NamesOfServer(const std::string& address, std::vector<s
 // The network interface that has the address; "": none has, or only the loopback interface.
 std::string FindInterface(const std::string& address);
 
-}  // namespace openefs::cli
+}  // namespace openefs

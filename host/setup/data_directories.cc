@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <system_error>
 
-namespace openefs::cli {
+namespace openefs {
 
 std::vector<std::string> DataDirectoriesBeside(const RoleConfig& config) {
   std::vector<std::string> directories;
@@ -21,4 +21,4 @@ std::vector<std::string> DataDirectoriesBeside(const RoleConfig& config) {
   return directories;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -6,10 +6,10 @@
 
 #include "common/config/role_config.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Of the cluster's data nodes whose files `datanode-*.yaml` lie beside that of `config`. Sorted. A
 // file that cannot be read hides no other.
 std::vector<std::string> DataDirectoriesBeside(const RoleConfig& config);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -9,7 +9,7 @@
 #include "common/paths.h"
 #include "common/text.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 namespace fs = std::filesystem;
@@ -70,11 +70,15 @@ absl::Status WriteUnitFile(const fs::path& file, const std::string& text) {
 
 }  // namespace
 
+std::string DropInText(const HostOptions& options, const HostRole& role) {
+  return absl::StrCat(Writable(role.config.data_dir), AlwaysWritable(role.config.index_dir),
+                      Writable(fs::path(role.config.members_file).parent_path()),
+                      WithoutSecrets(options, role));
+}
+
 absl::Status WriteDropIn(const HostOptions& options, const HostRole& role) {
   if (!HasUnits(options)) return absl::OkStatus();
-  const std::string text = absl::StrCat(
-      Writable(role.config.data_dir), AlwaysWritable(role.config.index_dir),
-      Writable(fs::path(role.config.members_file).parent_path()), WithoutSecrets(options, role));
+  const std::string text = DropInText(options, role);
   if (text.empty()) return RemoveDropIn(options, role);
   return WriteUnitFile(PathOf(role), text);
 }
@@ -114,4 +118,4 @@ bool AllowsBackupDirectory(const HostRole& control, const std::string& path) {
                            BackupsWritable(path));
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -5,7 +5,10 @@
 #include "host/setup/host_options.h"
 #include "host/setup/host_roles.h"
 
-namespace openefs::cli {
+namespace openefs {
+
+// Empty: the unit needs none.
+std::string DropInText(const HostOptions& options, const HostRole& role);
 
 // Both do nothing where the package's units are not meant: with another --config-dir, or on a host
 // without systemd. Errors are one line.
@@ -20,4 +23,4 @@ absl::Status CheckUnitsCanSee(const std::string& path);
 absl::Status AllowBackupDirectory(const HostRole& control, const std::string& path);
 bool AllowsBackupDirectory(const HostRole& control, const std::string& path);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -17,7 +17,7 @@
 #include "host/setup/root_key_file.h"
 #include "metadata/mirror/mirror_copy.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr NodeId kFirstMetadataNode = 1;
@@ -104,4 +104,4 @@ absl::StatusOr<EarlierHost> RecognizeDisks(const HostOptions& options,
   return host;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

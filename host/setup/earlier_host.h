@@ -7,7 +7,7 @@
 #include "absl/status/statusor.h"
 #include "host/setup/host_roles.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Whether `directory` is that of a metadata or data node.
 bool HoldsNode(const std::string& directory);
@@ -24,4 +24,4 @@ struct EarlierHost {
 absl::StatusOr<EarlierHost> RecognizeDisks(const HostOptions& options,
                                            std::vector<HostRole>* roles);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -2,7 +2,7 @@
 
 #include "host/connection/role_certificate.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 absl::Status ApplyEnrolment(const control::Enrolled& cluster, const control::EnrolledRole& given,
                             const std::string& config_path, RoleConfig* config) {
@@ -13,4 +13,4 @@ absl::Status ApplyEnrolment(const control::Enrolled& cluster, const control::Enr
   return InstallCertificate(given.credential, cluster.authority, config_path, config);
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

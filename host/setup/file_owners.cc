@@ -14,7 +14,7 @@
 #include "common/return_if_error.h"
 #include "host/setup/root_key_file.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 struct OwnerIds {
@@ -109,4 +109,4 @@ absl::Status GivePrivateDirectoryToRoles(const std::string& directory) {
   return GiveTreeToRoles(directory);
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "host/setup/host_roles.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // The roles' data, indexes and mirror. A directory that is missing is left out.
 absl::Status GiveDisksToRoles(const std::vector<HostRole>& roles);
@@ -20,4 +20,4 @@ absl::Status GiveConfigurationToRoles(const std::string& config_dir,
 // Only if nobody but its present owner may write there.
 absl::Status GivePrivateDirectoryToRoles(const std::string& directory);
 
-}  // namespace openefs::cli
+}  // namespace openefs

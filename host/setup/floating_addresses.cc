@@ -3,12 +3,10 @@
 #include <net/if.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
-#include "cli/output/notice.h"
+#include "absl/strings/str_cat.h"
 #include "common/name_cache.h"
-#include "common/text.h"
 #include "control/core/records/system_client.h"
 #include "control/core/records/typed_records.h"
 #include "control/health/status/front_end_list.h"
@@ -20,7 +18,7 @@
 #include "server/exports/host_addresses.h"
 #include "server/exports/standby_zones.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // With the wildcard, the advertised address tells which network the clients are in.
@@ -35,9 +33,10 @@ std::string InterfaceOfFrontEnd(const RoleConfig& config) {
       only.empty() ? FindOwnAddress(config.metadata_nodes.front().address).value_or("") : only);
 }
 
-void WarnIfUnreachable(const pb::FrontEndsResult& list, const pb::EfsNetwork::Subnet& subnet) {
+void WarnIfUnreachable(const pb::FrontEndsResult& list, const pb::EfsNetwork::Subnet& subnet,
+                       Remarks& remarks) {
   const std::string why = control::WhyRangeIsUnreachable(list, subnet);
-  if (!why.empty()) PrintNotice("warning: " + why + " See `openefs cluster add-subnet --help`.");
+  if (!why.empty()) remarks.Note("warning: " + why + " See `openefs cluster add-subnet --help`.");
 }
 
 }  // namespace
@@ -66,21 +65,22 @@ std::string InterfaceAfterMove(const RoleConfig& front_end,
   return !found.empty() && is_better ? found : configured;
 }
 
-void ReportZonesWithoutFailover(const RoleConfig& front_end, const control::Network& network) {
+void ReportZonesWithoutFailover(const RoleConfig& front_end, const control::Network& network,
+                                Remarks& remarks) {
   const std::string& interface = front_end.mount_target_interface;
   for (const control::Subnet& subnet : network.subnets) {
     const std::string& cidr = subnet.cidr.empty() ? subnet.ipv6_cidr : subnet.cidr;
     if (subnet.zone == front_end.az || nfs4::IsOnLink(interface, cidr)) continue;
     const std::string why = interface.empty() ? "it has no mount_target_interface"
                                               : cidr + " is outside the network of " + interface;
-    std::fprintf(
-        stderr, "note: this host cannot take over the mount targets of %s if that zone fails: %s\n",
-        EscapeUnprintable(subnet.zone).c_str(), EscapeUnprintable(why).c_str());
+    remarks.Note(absl::StrCat("note: this host cannot take over the mount targets of ", subnet.zone,
+                              " if that zone fails: ", why));
   }
 }
 
 absl::Status ReportZonesWithoutHolder(metadata::MetadataClient& client,
-                                      const std::vector<control::ZoneSubnet>& subnets) {
+                                      const std::vector<control::ZoneSubnet>& subnets,
+                                      Remarks& remarks) {
   pb::Operation operation;
   operation.mutable_list_front_ends()->set_without_clients(true);
   const auto listed = control::Execute(client, kSystemGroup, std::move(operation));
@@ -90,17 +90,16 @@ absl::Status ReportZonesWithoutHolder(metadata::MetadataClient& client,
       return each.az() == subnet.zone && each.holds_addresses();
     };
     if (std::ranges::any_of(listed->front_ends().front_ends(), holds)) continue;
-    std::fprintf(
-        stderr,
-        "note: no running front-end of %s takes floating addresses. Unless the range is static "
-        "or behind a load balancer, set mount_target_interface in frontend.yaml there and run "
-        "`openefs cluster restart`\n",
-        EscapeUnprintable(subnet.zone).c_str());
+    remarks.Note(absl::StrCat(
+        "note: no running front-end of ", subnet.zone,
+        " takes floating addresses. Unless the range is static or behind a load balancer, set "
+        "mount_target_interface in frontend.yaml there and run `openefs cluster restart`"));
   }
   return absl::OkStatus();
 }
 
-void WarnOfUnreachableRange(const RoleConfig& front_end, const std::vector<SubnetConfig>& subnets) {
+void WarnOfUnreachableRange(const RoleConfig& front_end, const std::vector<SubnetConfig>& subnets,
+                            Remarks& remarks) {
   pb::FrontEndsResult list;
   pb::FrontEnd& own = *list.add_front_ends();
   own.set_az(front_end.az);
@@ -110,16 +109,17 @@ void WarnOfUnreachableRange(const RoleConfig& front_end, const std::vector<Subne
     pb::EfsNetwork::Subnet subnet;
     subnet.set_zone(range.az);
     metadata::SetRange(range.cidr, /*is_routed=*/false, subnet);
-    WarnIfUnreachable(list, subnet);
+    WarnIfUnreachable(list, subnet, remarks);
   }
 }
 
-void WarnOfUnreachableRanges(metadata::MetadataClient& client) {
+void WarnOfUnreachableRanges(metadata::MetadataClient& client, Remarks& remarks) {
   metadata::RecordStore records(&client);
   const auto network = control::ReadTyped<pb::EfsNetwork>(records, efs_keys::Network());
   if (!network.ok()) return;  // the command itself has succeeded, and status says it too
   const auto list = control::ListRunningFrontEnds(std::make_shared<StopSignal>(), client);
-  for (const pb::EfsNetwork::Subnet& subnet : network->subnets()) WarnIfUnreachable(list, subnet);
+  for (const pb::EfsNetwork::Subnet& subnet : network->subnets())
+    WarnIfUnreachable(list, subnet, remarks);
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -7,9 +7,10 @@
 #include "absl/status/status.h"
 #include "common/config/role_config.h"
 #include "control/core/resources/network.h"
+#include "host/connection/remarks.h"
 #include "host/setup/host_options.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // The mount_target_interface of a new front-end; empty: none.
 std::string ChooseFloatingInterface(const HostOptions& options, const RoleConfig& front_end,
@@ -20,16 +21,19 @@ std::string ChooseFloatingInterface(const HostOptions& options, const RoleConfig
 std::string InterfaceAfterMove(const RoleConfig& front_end,
                                const std::vector<SubnetConfig>& subnets);
 
-// Says on standard error which zones' mount targets this front-end cannot take over.
-void ReportZonesWithoutFailover(const RoleConfig& front_end, const control::Network& network);
+// Notes which zones' mount targets this front-end cannot take over.
+void ReportZonesWithoutFailover(const RoleConfig& front_end, const control::Network& network,
+                                Remarks& remarks);
 
-// Says on standard error which of these zones have no front-end that takes floating addresses.
+// Notes which of these zones have no front-end that takes floating addresses.
 absl::Status ReportZonesWithoutHolder(metadata::MetadataClient& client,
-                                      const std::vector<control::ZoneSubnet>& subnets);
+                                      const std::vector<control::ZoneSubnet>& subnets,
+                                      Remarks& remarks);
 
-// Both say on standard error which ranges are outside the network of their hosts: before this
+// Both note which ranges are outside the network of their hosts: before this
 // host's front-end runs, and by those that run.
-void WarnOfUnreachableRange(const RoleConfig& front_end, const std::vector<SubnetConfig>& subnets);
-void WarnOfUnreachableRanges(metadata::MetadataClient& client);
+void WarnOfUnreachableRange(const RoleConfig& front_end, const std::vector<SubnetConfig>& subnets,
+                            Remarks& remarks);
+void WarnOfUnreachableRanges(metadata::MetadataClient& client, Remarks& remarks);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -1,7 +1,6 @@
 #include "host/setup/host_address.h"
 
 #include <algorithm>
-#include <cstdio>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -17,8 +16,9 @@
 #include "common/stop_signal.h"
 #include "host/connection/mount_line.h"
 #include "host/setup/addresses.h"
+#include "metadata/client/client_networks.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 // With its port, a name has to fit the 256 bytes that the cluster map allows.
@@ -26,10 +26,6 @@ constexpr size_t kMaxHostNameBytes = 250;
 constexpr size_t kMaxLabelBytes = 63;
 
 bool IsIpv4Address(const std::string& address) { return FamilyOf(address) == IpFamily::kIpv4; }
-
-bool IsLoopbackAddress(const std::string& address) {
-  return address.starts_with("127.") || address == "::1";
-}
 
 // As the kernel prints it, since addresses are compared as text.
 std::string CanonicalAddress(const std::string& text) {
@@ -42,7 +38,7 @@ std::string CanonicalAddress(const std::string& text) {
 // With an IPv4 address, the host listens on IPv4 alone unless an operator asks for more.
 std::string WildcardFor(const std::string& name) {
   std::vector<std::string> found = ResolveHostName(name).value_or(std::vector<std::string>());
-  std::erase_if(found, IsLoopbackAddress);
+  std::erase_if(found, metadata::IsLoopback);
   if (found.empty()) found = OutsideAddresses();
   return !found.empty() && std::ranges::none_of(found, IsIpv4Address) ? "::" : "0.0.0.0";
 }
@@ -59,7 +55,8 @@ bool IsHostName(const std::string& text) {
          !std::ranges::all_of(labels.back(), absl::ascii_isdigit);
 }
 
-ResolvedAddresses AwaitOwnName(const HostOptions& options, const std::string& name) {
+ResolvedAddresses AwaitOwnName(const HostOptions& options, const std::string& name,
+                               Remarks& remarks) {
   const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + options.patience_s * 1'000;
   ResolvedAddresses found = ResolveHostName(name);
   if (found.ok()) return found;
@@ -68,7 +65,7 @@ ResolvedAddresses AwaitOwnName(const HostOptions& options, const std::string& na
         absl::StrCat(found.status().message(),
                      ". Add it to DNS or to /etc/hosts on every host, or wait for it with --wait"));
   }
-  std::fprintf(stderr, "waiting for %s to resolve\n", name.c_str());
+  remarks.Note(absl::StrCat("waiting for ", name, " to resolve"));
   while (!found.ok() && SystemClock::Get()->MonotonicMs() < deadline_ms) {
     StopSignal().Sleep(NameCache::kRefreshMs);
     found = ResolveHostName(name);
@@ -78,25 +75,24 @@ ResolvedAddresses AwaitOwnName(const HostOptions& options, const std::string& na
 
 // The roles of a host reach each other by its name too.
 absl::Status CheckOwnName(const HostOptions& options, const std::string& name,
-                          const std::string& bind) {
-  OPENEFS_ASSIGN_OR_RETURN(std::vector<std::string> found, AwaitOwnName(options, name));
+                          const std::string& bind, Remarks& remarks) {
+  OPENEFS_ASSIGN_OR_RETURN(std::vector<std::string> found, AwaitOwnName(options, name, remarks));
   if (bind == "0.0.0.0" && std::ranges::none_of(found, IsIpv4Address))
     return absl::InvalidArgumentError(name + " has no IPv4 address: add --bind ::");
   if (std::ranges::count(found, bind) > 0) return absl::OkStatus();
   const std::string resolves = absl::StrCat(name, " resolves to ", found.front(), " here");
-  if (std::ranges::all_of(found, IsLoopbackAddress)) {
+  if (std::ranges::all_of(found, metadata::IsLoopback)) {
     if (!IsAnyAddress(bind)) {
       return absl::FailedPreconditionError(absl::StrCat(
           resolves, ", where nothing would listen with --bind ", bind,
           ": correct its line in /etc/hosts, or bind ", IsIpv4Address(bind) ? "0.0.0.0" : "::"));
     }
-    std::fprintf(stderr,
-                 "warning: %s. Other hosts and clients must resolve it to an address of this host "
-                 "that they can reach\n",
-                 resolves.c_str());
+    remarks.Note(absl::StrCat("warning: ", resolves,
+                              ". Other hosts and clients must resolve it to an address of this "
+                              "host that they can reach"));
   } else if (std::ranges::none_of(found, HasLocalAddress) && options.bind.empty()) {
-    std::fprintf(stderr, "warning: %s, which is not an address of this host and must lead to it\n",
-                 resolves.c_str());
+    remarks.Note(absl::StrCat("warning: ", resolves,
+                              ", which is not an address of this host and must lead to it"));
   }
   return absl::OkStatus();
 }
@@ -105,7 +101,7 @@ absl::Status CheckOwnName(const HostOptions& options, const std::string& name,
 
 absl::StatusOr<std::string> ChooseHostAddress(const HostOptions& options,
                                               const std::vector<HostRole>& roles,
-                                              const std::string& peer) {
+                                              const std::string& peer, Remarks& remarks) {
   const std::string present = roles.empty() ? "" : AdvertisedHost(roles.front().config);
   const auto is_specific = [](const std::string& host) {
     return !host.empty() && !IsAnyAddress(host);
@@ -117,7 +113,7 @@ absl::StatusOr<std::string> ChooseHostAddress(const HostOptions& options,
     OPENEFS_ASSIGN_OR_RETURN(address, FindOwnAddress(peer));
   }
   OPENEFS_RETURN_IF_ERROR(
-      CheckHostAddress(options, address, ChooseBindAddress(options, roles, address)));
+      CheckHostAddress(options, address, ChooseBindAddress(options, roles, address), remarks));
   return address;
 }
 
@@ -132,7 +128,7 @@ std::string ChooseBindAddress(const HostOptions& options, const std::vector<Host
 }
 
 absl::Status CheckHostAddress(const HostOptions& options, const std::string& address,
-                              const std::string& bind) {
+                              const std::string& bind, Remarks& remarks) {
   if (IsAnyAddress(address)) {
     return absl::InvalidArgumentError(address +
                                       " names no host: pass it to --bind to listen everywhere");
@@ -151,16 +147,16 @@ absl::Status CheckHostAddress(const HostOptions& options, const std::string& add
     return absl::InvalidArgumentError("0.0.0.0 does not include " + address + ": use --bind ::");
   // A configuration may be written before the network is ready.
   if (options.no_start) return absl::OkStatus();
-  if (!IsNumericAddress(address)) return CheckOwnName(options, address, bind);
+  if (!IsNumericAddress(address)) return CheckOwnName(options, address, bind, remarks);
   if (options.bind.empty() && bind != address && !HasLocalAddress(address)) {
-    std::fprintf(stderr, "warning: %s is not an address of this host and must lead to it\n",
-                 address.c_str());
+    remarks.Note(
+        absl::StrCat("warning: ", address, " is not an address of this host and must lead to it"));
   }
   return absl::OkStatus();
 }
 
 absl::Status CheckOutsideSubnets(const std::string& address, const std::string& bind,
-                                 const std::vector<SubnetConfig>& subnets) {
+                                 const std::vector<SubnetConfig>& subnets, Remarks& remarks) {
   if (subnets.empty()) return absl::OkStatus();
   const bool is_wildcard = IsAnyAddress(bind);
   const ResolvedAddresses own = ResolveHostName(is_wildcard ? address : bind);
@@ -171,10 +167,10 @@ absl::Status CheckOutsideSubnets(const std::string& address, const std::string& 
           absl::StrCat("this host's address ", each, " is in ", subnet.cidr,
                        ", which is for mount targets: hosts need addresses outside it");
       if (is_wildcard) return absl::FailedPreconditionError(why);
-      std::fprintf(stderr, "warning: %s\n", why.c_str());
+      remarks.Note("warning: " + why);
     }
   }
   return absl::OkStatus();
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -7,7 +7,7 @@
 #include "common/disk/physical_disks.h"
 #include "metadata/mirror/mirror_copy.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 std::string MirrorDirectoryOn(const RoleConfig& data_node) {
   return data_node.data_dir + metadata::kMirrorSubdirectory;
@@ -31,4 +31,4 @@ std::string ChooseMirrorDirectory(const std::vector<HostRole>& roles, const std:
   return best == nullptr ? "" : MirrorDirectoryOn(*best);
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

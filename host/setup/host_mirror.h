@@ -6,7 +6,7 @@
 
 #include "host/setup/host_roles.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // It lies in a data node's directory, so it needs no rights of its own, and goes with that disk.
 std::string MirrorDirectoryOn(const RoleConfig& data_node);
@@ -16,4 +16,4 @@ std::string MirrorDirectoryOn(const RoleConfig& data_node);
 std::string ChooseMirrorDirectory(const std::vector<HostRole>& roles,
                                   const std::string& avoided = "");
 
-}  // namespace openefs::cli
+}  // namespace openefs

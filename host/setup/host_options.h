@@ -6,11 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace CLI {
-class App;
-}  // namespace CLI
-
-namespace openefs::cli {
+namespace openefs {
 
 struct HostOptions {
   std::string az;
@@ -30,18 +26,4 @@ struct HostOptions {
   std::set<std::string> given_flags;  // such as "--disk"
 };
 
-void AddHostOptions(CLI::App& command, HostOptions* options);
-void AddBindOption(CLI::App& command, HostOptions* options);
-// After parsing.
-std::set<std::string> GivenFlags(const CLI::App& command);
-
-// `selector` chooses the command's form of release 4417d8a, which writes one file and starts
-// nothing. It excludes the options that were added before it, but for `shared`. The caller requires
-// --az.
-void SelectLegacyFormBy(CLI::App& command, const std::string& selector,
-                        const std::vector<std::string>& shared);
-
-// --roles, which takes names of roles.
-void AddRolesOption(CLI::App& command, const std::string& help, std::vector<std::string>* roles);
-
-}  // namespace openefs::cli
+}  // namespace openefs

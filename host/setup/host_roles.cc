@@ -22,7 +22,7 @@
 #include "host/setup/host_address.h"
 #include "host/setup/root_key_file.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 namespace fs = std::filesystem;
@@ -248,4 +248,4 @@ absl::Status WriteHostRole(const HostOptions& options, HostRole* role) {
   return GiveToRoles(path);
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -10,7 +10,7 @@
 #include "common/config/role_config.h"
 #include "host/setup/host_options.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 struct HostRole {
   std::string name;  // "metadata", "datanode-disk1", "frontend", "control"
@@ -50,4 +50,4 @@ absl::Status WriteHostRole(const HostOptions& options, HostRole* role);
 // Whether the options let the host have this role.
 bool Wants(const HostOptions& options, Role role);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -15,7 +15,7 @@
 #include "host/setup/floating_addresses.h"
 #include "host/setup/root_key_file.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 void Rebind(const std::string& from, const std::string& to, RoleConfig& config) {
@@ -88,4 +88,4 @@ absl::Status MoveRoles(const std::string& config_dir, const std::vector<HostRole
   return absl::OkStatus();
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "host/setup/host_roles.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 struct HostMove {
   std::string address;  // to advertise
@@ -21,4 +21,4 @@ struct HostMove {
 absl::Status MoveRoles(const std::string& config_dir, const std::vector<HostRole>& roles,
                        const HostMove& move);
 
-}  // namespace openefs::cli
+}  // namespace openefs

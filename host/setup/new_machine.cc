@@ -10,7 +10,7 @@
 #include "host/setup/start_roles.h"
 #include "host/setup/units.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 absl::Status CheckMetadataHasCome(const HostOptions& options, const std::vector<HostRole>& roles) {
   const HostRole* const metadata = FindHostRole(roles, Role::kMetadata);
@@ -38,4 +38,4 @@ absl::Status SetUpMachine(const HostOptions& options, const std::vector<HostRole
   return EnableUnitsAtBoot(units);
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -9,7 +9,7 @@
 #include "host/setup/host_options.h"
 #include "host/setup/host_roles.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // FAILED_PRECONDITION: the roles have never been set up on this machine, and the directory of the
 // metadata node has not come with them.
@@ -20,4 +20,4 @@ absl::Status CheckMetadataHasCome(const HostOptions& options, const std::vector<
 // units are not meant.
 absl::Status SetUpMachine(const HostOptions& options, const std::vector<HostRole>& roles);
 
-}  // namespace openefs::cli
+}  // namespace openefs

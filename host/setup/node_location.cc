@@ -8,12 +8,10 @@
 #include "control/cluster/membership/host_inventory.h"
 #include "host/setup/addresses.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr int64_t kRegisterRetryMs = 5'000;
-// An older leader logs each refusal.
-constexpr int64_t kRegisterRefusedMs = 600'000;
 
 std::string ListenAddressOf(const RoleConfig& config) {
   if (config.role == Role::kFrontend) {
@@ -53,13 +51,12 @@ absl::Status RegisterOwnLocation(metadata::RecordStore& records, const RoleConfi
 void RegisterInBackground(PeriodicWorker& worker, metadata::MetadataClient* client,
                           const RoleConfig& config, const calls::SecurityPtr& security) {
   if (security == nullptr || security->self().node_id == 0) return;
-  worker.Start(
-      "register", 0, [client, config, node = security->self().node_id, stop = worker.signal()] {
-        metadata::RecordStore records(client, stop);
-        const absl::Status registered = RegisterOwnLocation(records, config, node);
-        if (registered.ok()) return PeriodicWorker::kFinished;
-        return absl::IsPermissionDenied(registered) ? kRegisterRefusedMs : kRegisterRetryMs;
-      });
+  worker.Start("register", 0,
+               [client, config, node = security->self().node_id, stop = worker.signal()] {
+                 metadata::RecordStore records(client, stop);
+                 return RegisterOwnLocation(records, config, node).ok() ? PeriodicWorker::kFinished
+                                                                        : kRegisterRetryMs;
+               });
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

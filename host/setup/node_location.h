@@ -7,9 +7,9 @@
 #include "common/periodic_worker.h"
 #include "metadata/client/record_store.h"
 
-namespace openefs::cli {
+namespace openefs {
 
-// Blocking. PERMISSION_DENIED: the metadata leader runs release dfcfc7c9.
+// Blocking.
 absl::Status RegisterOwnLocation(metadata::RecordStore& records, const RoleConfig& config,
                                  NodeId node);
 
@@ -18,4 +18,4 @@ absl::Status RegisterOwnLocation(metadata::RecordStore& records, const RoleConfi
 void RegisterInBackground(PeriodicWorker& worker, metadata::MetadataClient* client,
                           const RoleConfig& config, const calls::SecurityPtr& security);
 
-}  // namespace openefs::cli
+}  // namespace openefs

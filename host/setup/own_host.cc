@@ -12,7 +12,7 @@
 #include "host/setup/start_roles.h"
 #include "host/setup/units.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 control::Observation::OwnHost InspectOwnHost(const std::string& config,
                                              const control::Observation& seen) {
@@ -36,4 +36,4 @@ control::Observation::OwnHost InspectOwnHost(const std::string& config,
   return own;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -5,10 +5,10 @@
 
 #include "control/health/status/observation.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Nothing, unless `config` is the file of one of this host's roles.
 control::Observation::OwnHost InspectOwnHost(const std::string& config,
                                              const control::Observation& seen);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -9,7 +9,6 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "cli/output/notice.h"
 #include "common/byte_size.h"
 #include "common/disk/physical_disks.h"
 #include "common/host_port.h"
@@ -19,7 +18,7 @@
 #include "host/setup/drop_in.h"
 #include "host/setup/start_roles.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 bool IsPortTaken(const std::string& listen) {
@@ -76,14 +75,15 @@ absl::Status CheckNewDirectory(const HostOptions& options, const std::string& di
 }
 
 // Compares a new data disk with those of the roles before it.
-void WarnOfPartOfDisk(const HostRole& data_node, const std::vector<HostRole>& roles) {
+void WarnOfPartOfDisk(const HostRole& data_node, const std::vector<HostRole>& roles,
+                      Remarks& remarks) {
   const std::string disk = std::filesystem::path(data_node.config.data_dir).parent_path();
   for (const HostRole& other : roles) {
     if (other.name == data_node.name) return;
     if (other.config.data_dir.empty() ||
         !MayShareDisk(DisksBeneath(disk), DisksBeneath(other.config.data_dir)))
       continue;
-    return PrintNotice(
+    return remarks.Note(
         absl::StrCat("warning: ", disk, " is on the same disk as ",
                      std::filesystem::path(other.config.data_dir).parent_path().string(),
                      ", so they fail together and count as one."));
@@ -125,7 +125,8 @@ absl::Status CheckHostIsFit(const HostOptions& options, const std::vector<HostRo
   return absl::OkStatus();
 }
 
-void WarnOfDoubtfulDisks(const HostOptions& options, const std::vector<HostRole>& roles) {
+void WarnOfDoubtfulDisks(const HostOptions& options, const std::vector<HostRole>& roles,
+                         Remarks& remarks) {
   if (options.disks.empty()) return;
   std::map<uint64_t, std::string> disks = {{VolumeIdOf("/"), "/"}};
   for (const HostRole& role : roles) {
@@ -134,12 +135,12 @@ void WarnOfDoubtfulDisks(const HostOptions& options, const std::vector<HostRole>
     const auto [other, is_new] = disks.try_emplace(VolumeIdOf(disk), disk);
     if (role.written) continue;
     if (is_new) {
-      WarnOfPartOfDisk(role, roles);
+      WarnOfPartOfDisk(role, roles, remarks);
     } else {
-      PrintNotice(absl::StrCat("warning: ", disk, " is on the same file system as ", other->second,
-                               ", so they fill and fail together. Is its disk mounted?"));
+      remarks.Note(absl::StrCat("warning: ", disk, " is on the same file system as ", other->second,
+                                ", so they fill and fail together. Is its disk mounted?"));
     }
   }
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -4,10 +4,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "host/connection/remarks.h"
 #include "host/setup/host_options.h"
 #include "host/setup/host_roles.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // FAILED_PRECONDITION: a role could not start, because of its address, a port or its disk. With
 // --no-start only the disks are checked.
@@ -16,7 +17,8 @@ absl::Status CheckHostIsFit(const HostOptions& options, const std::vector<HostRo
 // The part about ports. It can pass by mistake while a role starts.
 absl::Status CheckPortsOfRole(const HostRole& role);
 
-// Says on standard error which new data disks look unmounted, or are parts of one disk.
-void WarnOfDoubtfulDisks(const HostOptions& options, const std::vector<HostRole>& roles);
+// Notes which new data disks look unmounted, or are parts of one disk.
+void WarnOfDoubtfulDisks(const HostOptions& options, const std::vector<HostRole>& roles,
+                         Remarks& remarks);
 
-}  // namespace openefs::cli
+}  // namespace openefs

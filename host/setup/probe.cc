@@ -13,7 +13,7 @@
 #include "common/host_port.h"
 #include "host/setup/addresses.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 using boost::asio::ip::tcp;
@@ -86,4 +86,4 @@ NfsAnswer AskNfs(const std::string& host, int port) {
   return probe.Connect(HostPort(host, port)) ? probe.CallNull() : NfsAnswer::kNone;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

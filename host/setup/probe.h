@@ -3,7 +3,7 @@
 
 #include <string>
 
-namespace openefs::cli {
+namespace openefs {
 
 enum class NfsAnswer {
   kNone,
@@ -13,4 +13,4 @@ enum class NfsAnswer {
 // Calls NFSv4's NULL procedure.
 NfsAnswer AskNfs(const std::string& host, int port);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -12,7 +12,7 @@
 #include "common/crypto/root_key.h"
 #include "common/files.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 namespace fs = std::filesystem;
@@ -77,4 +77,4 @@ absl::StatusOr<std::string> InstallRootKey(const std::string& config_dir, const 
       *path, " is another cluster's, or out of date: move it away, if nothing needs it any more"));
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

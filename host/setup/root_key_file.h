@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 std::string RootKeyPath(const std::string& config_dir);
 
@@ -25,4 +25,4 @@ absl::StatusOr<std::string> MakeRootKeyForRoles(const std::string& config_dir);
 // the host has another one, which stays.
 absl::StatusOr<std::string> InstallRootKey(const std::string& config_dir, const std::string& key);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -2,13 +2,11 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdio>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
 #include "common/return_if_error.h"
-#include "common/text.h"
 #include "control/cluster/nodes/port_probe.h"
 #include "control/cluster/placement/fragment_places.h"
 #include "control/core/records/system_client.h"
@@ -20,7 +18,7 @@
 #include "host/setup/root_key_file.h"
 #include "host/setup/units.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr auto kLookAgain = std::chrono::milliseconds(300);
@@ -50,8 +48,7 @@ bool DataNodeServes(const HostOptions& options, const HostRole& role) {
   const auto cluster = ConnectToCluster({.config = SpeakerConfig(options.config_dir, role)});
   if (!cluster.ok()) return false;
   const auto state = control::GetClusterState(*cluster->client);
-  // Metadata nodes of earlier builds tell a data node nothing. That it answers must do then.
-  if (!state.ok()) return absl::IsPermissionDenied(state.status());
+  if (!state.ok()) return false;
   const pb::DataNode* node = control::FindDataNode(state->map(), role.config.node_id);
   // One that was removed from the cluster waits for nothing but somebody who takes its files away.
   if (node == nullptr || node->status() == pb::NODE_GONE) return node != nullptr;
@@ -93,10 +90,11 @@ bool Serves(const HostOptions& options, const HostRole& role) {
   return false;
 }
 
-void PrintRoleCommands(const HostOptions& options, const std::vector<HostRole>& roles) {
+void NoteRoleCommands(const HostOptions& options, const std::vector<HostRole>& roles,
+                      Remarks& remarks) {
   for (const HostRole& role : roles) {
-    std::fprintf(stderr, "  openefs %s --config %s\n", RoleName(role.config.role),
-                 EscapeUnprintable(ConfigPath(options.config_dir, role.name)).c_str());
+    remarks.Note(absl::StrCat("  openefs ", RoleName(role.config.role), " --config ",
+                              ConfigPath(options.config_dir, role.name)));
   }
 }
 
@@ -106,7 +104,8 @@ bool UnitsAreMeant(const HostOptions& options) {
   return SystemdRuns() && options.config_dir == HostOptions().config_dir;
 }
 
-absl::Status StartRoles(const HostOptions& options, const std::vector<HostRole>& roles) {
+absl::Status StartRoles(const HostOptions& options, const std::vector<HostRole>& roles,
+                        Remarks& remarks) {
   if (UnitsAreMeant(options)) {
     std::vector<std::string> units;
     for (const HostRole& role : roles) {
@@ -119,15 +118,16 @@ absl::Status StartRoles(const HostOptions& options, const std::vector<HostRole>&
     }
     return EnableUnits(units);
   }
-  std::fprintf(stderr, "No systemd starts the roles of this host. They must run all the time:\n");
-  PrintRoleCommands(options, roles);
+  remarks.Note("No systemd starts the roles of this host. They must run all the time:");
+  NoteRoleCommands(options, roles, remarks);
   return absl::OkStatus();
 }
 
-absl::Status RestartRoles(const HostOptions& options, const std::vector<HostRole>& roles) {
+absl::Status RestartRoles(const HostOptions& options, const std::vector<HostRole>& roles,
+                          Remarks& remarks) {
   if (!UnitsAreMeant(options)) {
-    std::fprintf(stderr, "No systemd starts the roles of this host. Restart them now:\n");
-    PrintRoleCommands(options, roles);
+    remarks.Note("No systemd starts the roles of this host. Restart them now:");
+    NoteRoleCommands(options, roles, remarks);
     return absl::OkStatus();
   }
   for (const HostRole& role : roles) {
@@ -153,4 +153,4 @@ absl::Status AwaitRole(const HostOptions& options, const HostRole& role) {
   return absl::OkStatus();
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -15,7 +15,7 @@
 
 extern char** environ;
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 constexpr char kTarget[] = "openefs.target";
@@ -139,4 +139,4 @@ std::string WhyNotRunning(const std::string& unit) {
   return log.code == 0 && !line.empty() ? line : unit + " has failed: systemctl status " + unit;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

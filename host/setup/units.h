@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Whether systemd runs this host. Where it does not, somebody else starts the roles.
 bool SystemdRuns();
@@ -27,4 +27,4 @@ absl::Status DisableUnits(const std::vector<std::string>& units);
 // Why a unit does not run, as the last line of its log tells it; "": it runs, or tries to.
 std::string WhyNotRunning(const std::string& unit);
 
-}  // namespace openefs::cli
+}  // namespace openefs

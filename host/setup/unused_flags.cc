@@ -1,14 +1,13 @@
 #include "host/setup/unused_flags.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
 #include "common/config/storage_classes.h"
 #include "common/host_port.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 bool LiesBelow(const std::string& path, const std::string& directory) {
@@ -17,9 +16,10 @@ bool LiesBelow(const std::string& path, const std::string& directory) {
   return !path.empty() && !relative.empty() && !relative.starts_with("..");
 }
 
-void WarnOfUnusedFlag(const HostOptions& options, const char* flag, const char* role) {
+void WarnOfUnusedFlag(const HostOptions& options, const char* flag, const char* role,
+                      Remarks& remarks) {
   if (!options.given_flags.contains(flag)) return;
-  std::fprintf(stderr, "warning: %s has no effect without the %s role\n", flag, role);
+  remarks.Note(absl::StrCat("warning: ", flag, " has no effect without the ", role, " role"));
 }
 
 }  // namespace
@@ -36,7 +36,8 @@ absl::Status CheckFlagApplies(const HostOptions& options, const std::vector<Host
       ", and this command never changes an existing role: repeat it without the flag"));
 }
 
-absl::Status CheckHostFlagsApply(const HostOptions& options, const std::vector<HostRole>& roles) {
+absl::Status CheckHostFlagsApply(const HostOptions& options, const std::vector<HostRole>& roles,
+                                 Remarks& remarks) {
   absl::Status status;
   const auto check = [&](const char* flag, const char* key, const auto& reflects) {
     status.Update(CheckFlagApplies(options, roles, flag, key, reflects));
@@ -64,13 +65,13 @@ absl::Status CheckHostFlagsApply(const HostOptions& options, const std::vector<H
       return config.role == Role::kFrontend && config.nfs_port == options.nfs_port;
     });
   } else if (control == nullptr || control->config.nfs_port != options.nfs_port) {
-    WarnOfUnusedFlag(options, "--nfs-port", "frontend");
+    WarnOfUnusedFlag(options, "--nfs-port", "frontend", remarks);
   }
   if (FindHostRole(roles, Role::kFrontend) != nullptr) {
     check("--tunnel-port", "tunnel_port",
           [&](const RoleConfig& config) { return config.tunnel_port == options.tunnel_port; });
   } else {
-    WarnOfUnusedFlag(options, "--tunnel-port", "frontend");
+    WarnOfUnusedFlag(options, "--tunnel-port", "frontend", remarks);
   }
   if (Wants(options, Role::kDataNode)) {
     const auto is_named_disk = [&](const RoleConfig& config) {
@@ -86,11 +87,11 @@ absl::Status CheckHostFlagsApply(const HostOptions& options, const std::vector<H
       return is_named_disk(config) && LiesBelow(config.index_dir, options.index_disk);
     });
   } else {
-    WarnOfUnusedFlag(options, "--disk", "datanode");
-    WarnOfUnusedFlag(options, "--index-disk", "datanode");
-    WarnOfUnusedFlag(options, "--class", "datanode");
+    WarnOfUnusedFlag(options, "--disk", "datanode", remarks);
+    WarnOfUnusedFlag(options, "--index-disk", "datanode", remarks);
+    WarnOfUnusedFlag(options, "--class", "datanode", remarks);
   }
   return status;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -6,9 +6,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "host/connection/remarks.h"
 #include "host/setup/host_roles.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // FAILED_PRECONDITION if `flag` was given and no role's configuration reflects it. `key` is the
 // configuration key to edit instead.
@@ -18,6 +19,7 @@ absl::Status CheckFlagApplies(const HostOptions& options, const std::vector<Host
 
 // The same for all flags of HostOptions. `roles` includes the new ones. A flag for a role that the
 // host does not get is only warned about, because scripts pass the same flags to all hosts.
-absl::Status CheckHostFlagsApply(const HostOptions& options, const std::vector<HostRole>& roles);
+absl::Status CheckHostFlagsApply(const HostOptions& options, const std::vector<HostRole>& roles,
+                                 Remarks& remarks);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -8,7 +8,7 @@
 #include "host/connection/remote_blobs.h"
 #include "metadata/secrets/bucket_record.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 absl::StatusOr<std::unique_ptr<BucketCommand>> BucketCommand::Connect(
     const ClusterLocation& location) {
@@ -47,4 +47,4 @@ absl::StatusOr<control::Bucket> BucketCommand::OpenBucket() {
   return control::Bucket::Connect(access, cluster_.client.get(), {});
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -2,16 +2,14 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
 #include "absl/status/statusor.h"
-#include "host/stores/store_options.h"
 #include "control/core/scheduler/job.h"
 #include "control/file_systems/bucket/bucket.h"
 #include "control/file_systems/bucket/bucket_admin.h"
 #include "host/connection/cluster_connection.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // A command's connection, in the form that the control nodes' code takes.
 class BucketCommand {
@@ -40,22 +38,4 @@ class BucketCommand {
   control::JobContext context_;
 };
 
-struct BucketSetOptions {
-  ClusterLocation location;
-  BackupStoreOptions store;  // without a recovery key
-  std::string read_profile;
-  std::string ia_class;
-  std::string archive_class;
-  bool accept_lost_objects = false;
-};
-absl::StatusOr<control::BucketSettings> SettingsOfBucket(const BucketSetOptions& options);
-absl::Status RunBucketSet(const BucketSetOptions& options);
-
-struct BucketDrainOptions {
-  ClusterLocation location;
-  bool yes = false;
-  bool no_wait = false;
-};
-absl::Status RunBucketDrain(const BucketDrainOptions& options);
-
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -6,7 +6,7 @@
 #include "common/crypto/root_key.h"
 #include "host/connection/cluster_connection.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 struct StoreCluster {
   ClusterConnection connection;
@@ -14,7 +14,6 @@ struct StoreCluster {
   RootKeyPtr root_key;
 };
 
-// FAILED_PRECONDITION: the cluster's upgrade is not finalized.
 absl::StatusOr<StoreCluster> ConnectForStores(const ClusterLocation& location);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cli/output/notice.h"
 #include "common/assign_or_return.h"
 #include "common/disk/physical_disks.h"
 #include "common/files.h"
@@ -24,7 +23,7 @@
 #include "host/setup/start_roles.h"
 #include "host/setup/units.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 std::vector<HostRole> RolesBeside(const std::string& config) {
@@ -76,7 +75,8 @@ bool MayChangeControlUnit(const std::string& config) {
 }
 
 // The directory may be missing.
-absl::Status AllowStoreDirectory(const std::string& path, const std::string& config) {
+absl::Status AllowStoreDirectory(const std::string& path, const std::string& config,
+                                 Remarks& remarks) {
   if (!MayChangeControlUnit(config)) return absl::OkStatus();
   OPENEFS_RETURN_IF_ERROR(CheckUnitsCanSee(path));
   if (LiesIn(path, "/var/backups")) return absl::OkStatus();  // the unit itself allows that
@@ -86,12 +86,12 @@ absl::Status AllowStoreDirectory(const std::string& path, const std::string& con
   OPENEFS_RETURN_IF_ERROR(AllowBackupDirectory(*node, WritablePathFor(path, roles)));
   OPENEFS_RETURN_IF_ERROR(ReloadUnits());
   if (StateOf(node->Unit()) == UnitState::kStopped) return absl::OkStatus();
-  PrintNotice("Restarting this host's control node, so that it may write to " + path + ".");
+  remarks.Note("Restarting this host's control node, so that it may write to " + path + ".");
   OPENEFS_RETURN_IF_ERROR(RestartUnit(node->Unit()));
   return AwaitRole(host, *node);
 }
 
-absl::Status AllowWrittenStores(const std::string& config) {
+absl::Status AllowWrittenStores(const std::string& config, Remarks& remarks) {
   OPENEFS_ASSIGN_OR_RETURN(const ClusterConnection cluster, ConnectToCluster({.config = config}));
   metadata::RecordStore records(cluster.client.get());
   OPENEFS_ASSIGN_OR_RETURN(const auto stores, control::ListBackupStores(records));
@@ -104,36 +104,37 @@ absl::Status AllowWrittenStores(const std::string& config) {
     // With several hosts, the directory's owner is the user of the others.
     if (nodes.addresses().size() == 1) owned.Update(GivePrivateDirectoryToRoles(url));
     if (!AllowsBackupDirectory(*FindHostRole(roles, Role::kControl), WritablePathFor(url, roles)))
-      OPENEFS_RETURN_IF_ERROR(AllowStoreDirectory(url, config));
+      OPENEFS_RETURN_IF_ERROR(AllowStoreDirectory(url, config, remarks));
   }
   return owned;
 }
 
 }  // namespace
 
-absl::Status PrepareStoreDirectory(const std::string& path, const std::string& config) {
+absl::Status PrepareStoreDirectory(const std::string& path, const std::string& config,
+                                   Remarks& remarks) {
   if (MayChangeControlUnit(config)) OPENEFS_RETURN_IF_ERROR(CheckUnitsCanSee(path));
   OPENEFS_RETURN_IF_ERROR(MakeStoreDirectory(path));
-  return AllowStoreDirectory(path, config);
+  return AllowStoreDirectory(path, config, remarks);
 }
 
-void AllowStoreDirectories(const std::string& config) {
+void AllowStoreDirectories(const std::string& config, Remarks& remarks) {
   if (!MayChangeControlUnit(config)) return;
-  if (const absl::Status allowed = AllowWrittenStores(config); !allowed.ok())
-    PrintNotice(
+  if (const absl::Status allowed = AllowWrittenStores(config, remarks); !allowed.ok())
+    remarks.Note(
         absl::StrCat("warning: this host may be unable to write backups: ", allowed.message()));
 }
 
-void WarnOfSharedDisk(const std::string& path, const std::string& config) {
+void WarnOfSharedDisk(const std::string& path, const std::string& config, Remarks& remarks) {
   const DiskNames disks = DisksBeneath(path);
   for (const HostRole& role : RolesBeside(config)) {
     const std::string& directory = role.config.data_dir;
     if (VolumeIdOf(directory) == 0 || disks.empty() ||
         !MayShareDisk(DisksBeneath(directory), disks))
       continue;
-    return PrintNotice(absl::StrCat("warning: ", path, " is on the same disk as ", directory,
-                                    ". Backups can fill that disk, and are lost with it."));
+    return remarks.Note(absl::StrCat("warning: ", path, " is on the same disk as ", directory,
+                                     ". Backups can fill that disk, and are lost with it."));
   }
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -4,18 +4,20 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "host/connection/remarks.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Creates it for the user of the package's services. If `config` is that of a packaged host, it
 // lets the control node's unit write there, which restarts that node. Errors are one line.
-absl::Status PrepareStoreDirectory(const std::string& path, const std::string& config);
+absl::Status PrepareStoreDirectory(const std::string& path, const std::string& config,
+                                   Remarks& remarks);
 
 // Lets the new unit of a control node write to the stores that the cluster has. A failure only
 // warns.
-void AllowStoreDirectories(const std::string& config);
+void AllowStoreDirectories(const std::string& config, Remarks& remarks);
 
-// Says on standard error if it shares a disk with a node of this host.
-void WarnOfSharedDisk(const std::string& path, const std::string& config);
+// Warns if it shares a disk with a node of this host.
+void WarnOfSharedDisk(const std::string& path, const std::string& config, Remarks& remarks);
 
-}  // namespace openefs::cli
+}  // namespace openefs

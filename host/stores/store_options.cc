@@ -1,19 +1,16 @@
 #include "host/stores/store_options.h"
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
 #include <set>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "cli/input/not_empty.h"
-#include "cli/output/report.h"
 #include "common/assign_or_return.h"
 #include "common/text_file.h"
 #include "control/web/http/credentials.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 absl::StatusOr<control::StoreAccess> DirectoryAccess(const BackupStoreOptions& options) {
@@ -102,48 +99,6 @@ absl::StatusOr<control::StoreAccess> StoreAccessOf(const BackupStoreOptions& opt
   return access;
 }
 
-void AddBackupStoreOptions(CLI::App& command, BackupStoreOptions* options) {
-  command.add_option("store", options->url, "A directory, or s3://BUCKET[/PREFIX]")
-      ->required()
-      ->check(NotEmpty);
-  AddRecoveryKeyOption(command, options)->required();
-  AddS3Options(command, options);
-}
-
-CLI::Option* AddRecoveryKeyOption(CLI::App& command, BackupStoreOptions* options) {
-  return command
-      .add_option("--recovery-key", options->recovery_key_file,
-                  "File with the store's recovery key")
-      ->check(NotEmpty);
-}
-
-std::vector<CLI::Option*> AddS3Options(CLI::App& command, BackupStoreOptions* options) {
-  std::vector<CLI::Option*> added;
-  const auto add = [&](const char* name, std::string& value, const char* help) {
-    return added.emplace_back(command.add_option(name, value, help));
-  };
-  add("--endpoint", options->endpoint, "S3 server, as https://HOST[:PORT] (default: Amazon S3)")
-      ->check(NotEmpty);
-  add("--region", options->region, "Region of the bucket (default: as the AWS CLI, or us-east-1)");
-  add("--addressing", options->addressing, "Style of S3 URLs (default: virtual only at Amazon)")
-      ->check(CLI::IsMember({"path", "virtual"}));
-  add("--ca-file", options->ca_file, "CA certificates of the S3 server (default: the system's)")
-      ->check(NotEmpty);
-  CLI::Option* profile = add("--profile", options->profile,
-                             "Profile in ~/.aws with the S3 keys (default: as the AWS CLI)");
-  CLI::Option* role = command.add_flag("--machine-role", options->machine_role,
-                                       "Use each host's EC2 or container role instead of keys");
-  added.push_back(role->excludes(profile));
-  return added;
-}
-
-CLI::Option* AddAsOfOption(CLI::App& command, BackupStoreOptions* options) {
-  return command
-      .add_option("--as-of", options->as_of,
-                  "Use the bucket's object versions of a time like 2026-12-31T05:00:00Z")
-      ->check(NotEmpty);
-}
-
 absl::StatusOr<control::StoreAccess> PermanentStoreAccess(const BackupStoreOptions& options) {
   absl::StatusOr<control::StoreAccess> access = StoreAccessOf(options);
   if (access.ok() && access->credentials && !access->credentials->session_token.empty()) {
@@ -176,6 +131,7 @@ absl::StatusOr<control::UnlockedStore> UnlockStore(const BackupStoreOptions& opt
 }
 
 absl::Status ForEachManifest(const control::Repository& repository, const std::string& selector,
+                             Remarks& remarks,
                              absl::FunctionRef<absl::Status(const pb::BackupManifest&)> visit) {
   const auto points = repository.ListPoints();
   if (!points.ok()) return points.status();
@@ -190,7 +146,7 @@ absl::Status ForEachManifest(const control::Repository& repository, const std::s
     absl::Status status = manifest.ok() ? visit(*manifest) : manifest.status();
     if (status.ok()) continue;
     if (absl::IsUnavailable(status)) return status;
-    ReportError(status);
+    remarks.Error(status);
     ++unusable;
   }
   if (unusable > 0)
@@ -200,17 +156,18 @@ absl::Status ForEachManifest(const control::Repository& repository, const std::s
 }
 
 absl::StatusOr<pb::BackupManifest> FindNewestManifest(const control::Repository& repository,
-                                                      const std::string& selector) {
+                                                      const std::string& selector,
+                                                      Remarks& remarks) {
   pb::BackupManifest newest;
   const auto keep_newest = [&newest](const pb::BackupManifest& manifest) {
     if (manifest.created_ms() >= newest.created_ms()) newest = manifest;
     return absl::OkStatus();
   };
-  const absl::Status status = ForEachManifest(repository, selector, keep_newest);
+  const absl::Status status = ForEachManifest(repository, selector, remarks, keep_newest);
   if (status.ok()) return newest;
   if (!absl::IsDataLoss(status) || newest.id().empty()) return status;
   return absl::DataLossError(
       absl::StrCat(status.message(), "; to use the newest readable one, pass ", newest.id()));
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -1,4 +1,4 @@
-// The arguments that name a backup store and unlock it.
+// Reaches and unlocks the backup store that an operator has named.
 #pragma once
 
 #include <string>
@@ -6,13 +6,9 @@
 
 #include "absl/status/statusor.h"
 #include "control/backup/engine/store_admin.h"
+#include "host/connection/remarks.h"
 
-namespace CLI {
-class App;
-class Option;
-}  // namespace CLI
-
-namespace openefs::cli {
+namespace openefs {
 
 struct BackupStoreOptions {
   std::string url;
@@ -26,12 +22,6 @@ struct BackupStoreOptions {
   bool machine_role = false;
   std::string credentials_file;  // empty: as the AWS CLI
 };
-
-// Adds the store as a positional argument, its recovery key and the S3 options.
-void AddBackupStoreOptions(CLI::App& command, BackupStoreOptions* options);
-CLI::Option* AddRecoveryKeyOption(CLI::App& command, BackupStoreOptions* options);
-std::vector<CLI::Option*> AddS3Options(CLI::App& command, BackupStoreOptions* options);
-CLI::Option* AddAsOfOption(CLI::App& command, BackupStoreOptions* options);
 
 absl::StatusOr<control::StoreAccess> StoreAccessOf(const BackupStoreOptions& options);
 
@@ -47,10 +37,12 @@ absl::StatusOr<control::UnlockedStore> UnlockStore(const BackupStoreOptions& opt
 // `selector` is the id or ARN of a point, the id or name of a file system, or empty for all. A
 // damaged manifest is reported at once, and fails the call only after all others were visited.
 absl::Status ForEachManifest(const control::Repository& repository, const std::string& selector,
+                             Remarks& remarks,
                              absl::FunctionRef<absl::Status(const pb::BackupManifest&)> visit);
 
 // Fails if a manifest is damaged, because that one may be the newest.
 absl::StatusOr<pb::BackupManifest> FindNewestManifest(const control::Repository& repository,
-                                                      const std::string& selector);
+                                                      const std::string& selector,
+                                                      Remarks& remarks);
 
-}  // namespace openefs::cli
+}  // namespace openefs

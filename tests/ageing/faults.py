@@ -105,7 +105,7 @@ def links_into(zone):
 
 def firewalled_zone(run, node):
     """The zone can call the others, but they cannot call it."""
-    port = run.cluster.setting(node, "rpc_listen").split(":")[1]
+    port = run.cluster.setting(node, "calls_listen").split(":")[1]
     return dropping(run, links_into(zone_of(node)), "tcp dport " + port)
 
 

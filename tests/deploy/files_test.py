@@ -141,8 +141,8 @@ class FilesTest(unittest.TestCase):
                        "OPENEFS_NODE_ID": "4", "OPENEFS_ADDRESS": "10.1.1.1", "OPENEFS_LEASE_SECONDS": "9",
                        "OPENEFS_METADATA_NODES": "1,az-a,10.0.0.1:7001 2,az-b,10.0.0.2:7001",
                        "OPENEFS_BALANCERS": "10.0.1.10 10.0.1.11", "OPENEFS_SUBNETS": "az-a=10.0.1.128/25 az-b=10.0.2.128/25"}
-        for role, keys in {"metadata": {"data_dir", "rpc_listen"},
-                           "datanode": {"data_dir", "rpc_listen", "rpc_advertise"},
+        for role, keys in {"metadata": {"data_dir", "calls_listen"},
+                           "datanode": {"data_dir", "calls_listen", "calls_advertise"},
                            "frontend": {"nfs_listen", "proxy_protocol_from"},
                            "control": {"api_listen", "subnets"}}.items():
             made = subprocess.run([os.path.join(DEPLOY, "image", "node"), "--print", role], env=environment,

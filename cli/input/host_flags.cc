@@ -1,7 +1,6 @@
-#include "host/setup/host_options.h"
+#include "cli/input/host_flags.h"
 
 #include <CLI/CLI.hpp>
-#include <algorithm>
 
 #include "cli/input/utf8_option.h"
 #include "common/config/storage_classes.h"
@@ -12,17 +11,6 @@ void AddRolesOption(CLI::App& command, const std::string& help, std::vector<std:
   command.add_option("--roles", *roles, help)
       ->delimiter(',')
       ->check(CLI::IsMember({"metadata", "datanode", "frontend", "control"}));
-}
-
-void SelectLegacyFormBy(CLI::App& command, const std::string& selector,
-                        const std::vector<std::string>& shared) {
-  command.get_option("--az")->required(false);
-  CLI::Option* const chosen = command.get_option(selector);
-  for (CLI::Option* option : command.get_options()) {
-    if (option == chosen) return;
-    const bool is_shared = std::ranges::find(shared, option->get_name()) != shared.end();
-    if (!is_shared && option != command.get_help_ptr()) chosen->excludes(option);
-  }
 }
 
 std::set<std::string> GivenFlags(const CLI::App& command) {
