@@ -297,13 +297,13 @@ absl::Status EmbeddedClusterImpl::StartControl() {
   for (const control::ZoneSubnet& subnet : subnets_)
     config.subnets.push_back({subnet.zone, subnet.cidr});
   control_ = std::make_unique<ControlNodeRole>(config, control_environment_);
-  if (options_.api_listen.empty()) return absl::OkStatus();
   OPENEFS_RETURN_IF_ERROR(control_->StartApi());
   const control::Network network = NetworkOf(config);
-  // So that commands find it as soon as the lines below are printed.
+  // So that commands find it as soon as the lines below are printed, also without an API server.
   metadata::RecordStore records(client_.get());
   if (auto claimed = metadata::ClaimForRootKey(records, *root_key_); !claimed.ok()) return claimed;
   if (auto published = control::PublishNetwork(records, network); !published.ok()) return published;
+  if (options_.api_listen.empty()) return absl::OkStatus();
   const auto key = options_.access_key_id.empty()
                        ? control::FindOrMakeAccessKey(records, root_key_.get(), {.user = "admin"})
                        : control::PutAccessKey(records, root_key_.get(), options_.access_key_id,
