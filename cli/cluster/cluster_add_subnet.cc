@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/cluster/zone_range_change.h"
+#include "host/setup/zone_range_change.h"
 #include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/zone_ranges.h"

@@ -15,7 +15,7 @@
 #include "cli/cluster/first_mount.h"
 #include "cli/cluster/issue_token.h"
 #include "cli/cluster/next_steps.h"
-#include "cli/cluster/zone_range_change.h"
+#include "host/setup/zone_range_change.h"
 #include "cli/input/command.h"
 #include "cli/input/host_flags.h"
 #include "cli/input/utf8_option.h"

@@ -18,7 +18,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/cluster/first_mount.h"
 #include "cli/cluster/issue_token.h"
-#include "cli/cluster/second_disk.h"
+#include "host/membership/second_disk.h"
 #include "cli/input/command.h"
 #include "cli/input/host_flags.h"
 #include "cli/output/report.h"

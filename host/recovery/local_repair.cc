@@ -1,4 +1,4 @@
-#include "cli/cluster/local_repair.h"
+#include "host/recovery/local_repair.h"
 
 #include <grp.h>
 #include <sys/stat.h>

@@ -1,4 +1,4 @@
-#include "cli/cluster/zone_range_change.h"
+#include "host/setup/zone_range_change.h"
 
 #include <map>
 #include <string>

@@ -1,4 +1,4 @@
-#include "cli/cluster/second_disk.h"
+#include "host/membership/second_disk.h"
 
 #include <algorithm>
 #include <cstdio>
