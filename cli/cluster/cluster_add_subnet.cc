@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "host/setup/zone_range_change.h"
 #include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/zone_ranges.h"
@@ -14,6 +13,7 @@
 #include "common/return_if_error.h"
 #include "host/connection/cluster_connection.h"
 #include "host/setup/floating_addresses.h"
+#include "host/setup/zone_range_change.h"
 
 namespace openefs::cli {
 namespace {
@@ -32,11 +32,12 @@ absl::Status AddClusterSubnets(const AddSubnetOptions& options) {
   for (const SubnetConfig& range : *ranges) subnets.push_back({range.az, range.cidr});
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return cluster.status();
-  OPENEFS_RETURN_IF_ERROR(
-      ChangeZoneRanges(*cluster->client, {.subnets = subnets,
-                                          .replaces = options.replace,
-                                          .moves_mount_targets = options.replace,
-                                          .is_routed = options.routed}));
+  OPENEFS_RETURN_IF_ERROR(ChangeZoneRanges(*cluster->client,
+                                           {.subnets = subnets,
+                                            .replaces = options.replace,
+                                            .moves_mount_targets = options.replace,
+                                            .is_routed = options.routed},
+                                           Terminal()));
   for (const control::ZoneSubnet& subnet : subnets) {
     SafePrintf("%s has the subnet %s\n", subnet.zone, subnet.cidr);
   }

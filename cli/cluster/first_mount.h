@@ -8,6 +8,9 @@
 
 namespace openefs::cli {
 
+// After --no-start.
+void PrintHowToStart(const std::string& config_dir);
+
 // Waits until `front_end` serves the first file system, unless hosts are missing for it.
 absl::Status PrintFirstMount(const std::string& config_dir, const HostRole& front_end);
 

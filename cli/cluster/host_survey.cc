@@ -15,8 +15,6 @@
 namespace openefs::cli {
 namespace {
 
-// Builds that know this feature version enforce revocations, whether it is in effect or not.
-constexpr uint32_t kFirstVersionThatRevokes = 28;
 // Enough for an election, which follows the revocation of a leader.
 constexpr int64_t kEnforcementTimeoutMs = 60'000;
 constexpr int64_t kEnforcementPollMs = 200;
@@ -24,8 +22,7 @@ constexpr int64_t kEnforcementPollMs = 200;
 bool IsEnforced(const control::MetadataNodes& replicas, const calls::NodeNames& nodes) {
   return !replicas.nodes().empty() && std::ranges::all_of(replicas.nodes(), [&](const auto& each) {
     const auto& [id, status] = each;
-    if (nodes.contains({Role::kMetadata, id}) || status.max_rules() < kFirstVersionThatRevokes)
-      return true;
+    if (nodes.contains({Role::kMetadata, id})) return true;
     const auto known = calls::ParseNodeNames(status.revoked_nodes());
     return known.ok() && std::ranges::includes(*known, nodes);
   });
@@ -127,10 +124,6 @@ absl::Status RevokeAndAwait(HostSurvey& survey, const calls::NodeNames& nodes) {
     survey.replicas.Refresh();
   }
   SafePrintf("revoked the certificates of %s\n", calls::FormatNodeNames(nodes));
-  for (const auto& [id, status] : survey.replicas.nodes()) {
-    if (status.max_rules() >= kFirstVersionThatRevokes) continue;
-    SafePrintf("warning: the host of metadata node %u accepts them until it is upgraded\n", id);
-  }
   return absl::OkStatus();
 }
 

@@ -5,19 +5,16 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cli/input/confirm.h"
-#include "cli/output/safe_printf.h"
 #include "common/return_if_error.h"
 #include "host/setup/data_directories.h"
 #include "metadata/service/node_repair.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // A directory that is lost has had the owner of its mirror.
 absl::Status BecomeOwnerOfNode(const RoleConfig& config, bool creates_directory) {
@@ -48,34 +45,32 @@ absl::Status BecomeOwnerOfNode(const RoleConfig& config, bool creates_directory)
 }
 
 absl::StatusOr<LocalRepair> RepairLocalNode(const RoleConfig& config, const RootKeyPtr& root_key,
-                                            const LocalRepairOptions& options) {
+                                            const LocalRepairOptions& options, Remarks& remarks) {
   auto repair = metadata::NodeRepair::Examine(
       {config.node_id, config.cluster_id, root_key, config.data_dir, config.mirror_dir},
       DataDirectoriesBeside(config), options.salvage);
   if (!repair.ok()) return repair.status();
   LocalRepair result{!repair->problems().empty(), repair->has_peers(), {}};
   if (!result.was_needed) return result;
-  for (const std::string& problem : repair->problems()) SafePrintf("damaged: %s\n", problem);
+  for (const std::string& problem : repair->problems()) remarks.Say("damaged: " + problem);
   if (!repair->objection().empty() && !options.force) {
-    std::fflush(stdout);
     if (!options.dry_run) return absl::FailedPreconditionError(repair->objection());
-    SafePrintf("refused: %s\n", repair->objection());
+    remarks.Say("refused: " + repair->objection());
   }
-  SafePrintf("\n%s\n%s %s\n", repair->DescribeMirror(),
-             options.salvage
-                 ? "What no copy has is given up, and named."
-                 : "Changes that neither a mirror nor the readable files have are lost.",
-             repair->DescribeDamagedFiles());
-  std::fflush(stdout);
+  remarks.Say("");
+  remarks.Say(repair->DescribeMirror());
+  remarks.Say((options.salvage
+                   ? "What no copy has is given up, and named. "
+                   : "Changes that neither a mirror nor the readable files have are lost. ") +
+              repair->DescribeDamagedFiles());
   if (options.dry_run) return result;
-  if (!options.yes) OPENEFS_RETURN_IF_ERROR(ConfirmByTyping("recover"));
+  OPENEFS_RETURN_IF_ERROR(options.confirm());
   metadata::NodeRepair::Outcome outcome;
   const absl::Status repaired = (*std::move(repair)).Run(&outcome);
-  for (const std::string& line : outcome.lines) SafePrintf("%s\n", line);
-  std::fflush(stdout);
+  for (const std::string& line : outcome.lines) remarks.Say(line);
   OPENEFS_RETURN_IF_ERROR(repaired);
   result.to_recover = std::move(outcome.to_recover);
   return result;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -1,13 +1,15 @@
 // The part of `openefs cluster recover` that mends this node's own directory.
 #pragma once
 
+#include <functional>
 #include <set>
 
 #include "absl/status/statusor.h"
 #include "common/config/role_config.h"
 #include "common/crypto/root_key.h"
+#include "host/connection/remarks.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 // Root becomes the user of the node, who must be able to read the new files.
 absl::Status BecomeOwnerOfNode(const RoleConfig& config, bool creates_directory);
@@ -15,8 +17,9 @@ absl::Status BecomeOwnerOfNode(const RoleConfig& config, bool creates_directory)
 struct LocalRepairOptions {
   bool salvage = false;
   bool dry_run = false;
-  bool yes = false;
   bool force = false;  // also if a disk that is missing may have later changes
+  // Called before a step that cannot be undone. An error ends the command.
+  std::function<absl::Status()> confirm;
 };
 
 struct LocalRepair {
@@ -25,8 +28,8 @@ struct LocalRepair {
   std::set<GroupId> to_recover;
 };
 
-// Prints what is wrong, asks for confirmation, and prints what it has done and what is lost.
+// Says what is wrong, asks for confirmation, and says what it has done and what is lost.
 absl::StatusOr<LocalRepair> RepairLocalNode(const RoleConfig& config, const RootKeyPtr& root_key,
-                                            const LocalRepairOptions& options);
+                                            const LocalRepairOptions& options, Remarks& remarks);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -27,14 +27,6 @@ constexpr size_t kMaxLabelBytes = 63;
 
 bool IsIpv4Address(const std::string& address) { return FamilyOf(address) == IpFamily::kIpv4; }
 
-// As the kernel prints it, since addresses are compared as text.
-std::string CanonicalAddress(const std::string& text) {
-  const std::string plain(absl::StripSuffix(absl::StripPrefix(text, "["), "]"));
-  if (!IsNumericAddress(plain)) return text;
-  const std::string block = IpRange::Parse(plain)->ToString();
-  return block.substr(0, block.find('/'));
-}
-
 // With an IPv4 address, the host listens on IPv4 alone unless an operator asks for more.
 std::string WildcardFor(const std::string& name) {
   std::vector<std::string> found = ResolveHostName(name).value_or(std::vector<std::string>());
@@ -98,6 +90,13 @@ absl::Status CheckOwnName(const HostOptions& options, const std::string& name,
 }
 
 }  // namespace
+
+std::string CanonicalAddress(const std::string& text) {
+  const std::string plain(absl::StripSuffix(absl::StripPrefix(text, "["), "]"));
+  if (!IsNumericAddress(plain)) return text;
+  const std::string block = IpRange::Parse(plain)->ToString();
+  return block.substr(0, block.find('/'));
+}
 
 absl::StatusOr<std::string> ChooseHostAddress(const HostOptions& options,
                                               const std::vector<HostRole>& roles,

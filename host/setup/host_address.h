@@ -11,6 +11,9 @@
 
 namespace openefs {
 
+// A numeric address as the kernel prints it, since addresses are compared as text. A name stays.
+std::string CanonicalAddress(const std::string& text);
+
 // What `cluster init` or `join` advertises: --address, what the host's `roles` advertise, --bind,
 // or the address that leads to `peer` (host:port). Without a peer the host founds a cluster, and
 // its roles come before --address. Errors as CheckHostAddress and FindOwnAddress.

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cli/output/safe_printf.h"
 #include "common/address_pool.h"
 #include "common/assign_or_return.h"
 #include "control/core/records/system_client.h"
@@ -16,7 +15,7 @@
 #include "metadata/client/mount_addresses.h"
 #include "proto/efs_keys.h"
 
-namespace openefs::cli {
+namespace openefs {
 namespace {
 
 using StrandedTargets = std::vector<std::pair<pb::EfsMountTarget, std::string>>;  // with new ranges
@@ -59,7 +58,8 @@ absl::StatusOr<StrandedTargets> FindStrandedTargets(metadata::RecordStore& recor
 
 }  // namespace
 
-absl::Status ChangeZoneRanges(metadata::MetadataClient& client, const ZoneRangeChange& change) {
+absl::Status ChangeZoneRanges(metadata::MetadataClient& client, const ZoneRangeChange& change,
+                              Remarks& remarks) {
   OPENEFS_RETURN_IF_ERROR(control::CheckNewSubnets({}, change.subnets));
   OPENEFS_ASSIGN_OR_RETURN(const pb::ClusterState state, control::GetClusterState(client));
   metadata::RecordStore records(&client);
@@ -74,10 +74,11 @@ absl::Status ChangeZoneRanges(metadata::MetadataClient& client, const ZoneRangeC
                              control::MoveMountTarget(records, target.account(), id, cidr));
     id = moved.id();
     const IpFamily family = FamilyOf(cidr);
-    SafePrintf("%s moves from %s to %s\n", target.file_system(),
-               metadata::AddressOf(target, family), metadata::AddressOf(moved, family));
+    remarks.Say(absl::StrCat(target.file_system(), " moves from ",
+                             metadata::AddressOf(target, family), " to ",
+                             metadata::AddressOf(moved, family)));
   }
   return absl::OkStatus();
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs

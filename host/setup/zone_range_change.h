@@ -5,9 +5,10 @@
 
 #include "absl/status/status.h"
 #include "control/core/resources/network.h"
+#include "host/connection/remarks.h"
 #include "metadata/client/metadata_client.h"
 
-namespace openefs::cli {
+namespace openefs {
 
 struct ZoneRangeChange {
   std::vector<control::ZoneSubnet> subnets;
@@ -18,6 +19,7 @@ struct ZoneRangeChange {
 };
 
 // Repeat it if it is interrupted. Errors are one line.
-absl::Status ChangeZoneRanges(metadata::MetadataClient& client, const ZoneRangeChange& change);
+absl::Status ChangeZoneRanges(metadata::MetadataClient& client, const ZoneRangeChange& change,
+                              Remarks& remarks);
 
-}  // namespace openefs::cli
+}  // namespace openefs

@@ -65,7 +65,8 @@ absl::StatusOr<SurvivingReplica> OfflineRecovery::Inspect(GroupId group) const {
     }
     time_ns = std::max(time_ns, static_cast<int64_t>(change.wall_time_ns()));
   }
-  SurvivingReplica replica{log->members, log->last_index, time_ns / 1'000'000, log->quarantine};
+  SurvivingReplica replica{log->members,      log->last_index,     log->last_term,
+                           log->commit_index, time_ns / 1'000'000, log->quarantine};
   if (const absl::Status usable = CheckNotCondemned(StorePath(group)); !usable.ok()) {
     replica.quarantine = std::string(usable.message());
   }

@@ -18,6 +18,8 @@ namespace openefs::metadata {
 struct SurvivingReplica {
   replication::raft::Configuration members;
   uint64_t last_index = 0;  // 0: it is empty
+  uint64_t last_term = 0;   // 0: its log is lost
+  uint64_t commit_index = 0;
   int64_t last_change_ms = 0;
   std::string quarantine;  // why it waits to be rebuilt; empty: it does not
 };

@@ -70,6 +70,7 @@ void FillGroup(const replication::GroupStatus& status, pb::MetadataNodeStatus::G
   group->set_commit_index(status.commit_index);
   group->set_applied_index(status.applied_index);
   group->set_last_index(status.last_index);
+  group->set_last_term(status.last_term);
   group->set_first_index(status.first_index);
   for (const auto& follower : status.followers) {
     (*group->mutable_match_index())[follower.node] = follower.match_index;

@@ -347,6 +347,28 @@ class JoinTest(Hosts):
         self.assertEqual(left.returncode, 0, left.stderr)  # it would not find systemctl
         self.assertEqual(self.read_configurations(second), {})
 
+    def test_a_refused_join_adds_no_role_and_touches_no_disk(self):
+        first, new = self.hosts[0], self.hosts[5]
+        subnet = f"--subnet={ZONES[0]}={first.address.rsplit('.', 1)[0]}.0/25"
+        code, _, errors = first.set_up("init", *first.options(ZONES[0]), "--hosts", "1", subnet)
+        self.assertEqual(code, 0, errors)
+        token, of_disks, revoked = (self.token(first, "create", *roles) for roles in ([], ["--roles", "datanode"], ["--roles", "datanode,frontend"]))
+        self.token(first, "revoke", next(line.split()[0] for line in self.token(first, "list").splitlines() if "datanode,frontend" in line))
+        os.makedirs(first.path("second"))
+        for host, why, *words in (
+                (new, "only for --roles datanode", of_disks, "--roles", "datanode,metadata"),
+                (new, "is for mount targets", token, "--bind", "0.0.0.0"),
+                (first, "token", revoked, "--disk", first.path("second")),
+                (first, "--tunnel-port differs", token, "--disk", first.path("second"), "--tunnel-port", "12050")):
+            with self.subTest(why):
+                os.makedirs(host.path("etc"), exist_ok=True)
+                before = self.read_configurations(host)
+                code, _, errors = host.set_up("join", *words, *host.options(ZONES[0]), "--no-start")
+                self.assertEqual(code, 1, errors)
+                self.assertIn(why, errors[-1])
+                self.assertNotIn("second disk", "".join(errors))
+                self.assertEqual(self.read_configurations(host), before)
+
     def test_a_host_keeps_its_clusters_apart(self):
         first, second = self.hosts[:2]
         self.assert_refused(first.set_up("init", *first.options(ZONES[0]), "--roles", "datanode,frontend"), "metadata")

@@ -289,6 +289,21 @@ class ReplicasTest(unittest.TestCase):
         wait_for(lambda: cluster.run("cluster", "add-replica", "--node", "4", config=config).returncode == 0, "node 4 votes")
         self.assertEqual(cluster.groups("voters").count([1, 4]), 2)
 
+    def test_recovery_names_the_replica_whose_entries_it_gives_up(self):
+        cluster = self.cluster
+        self.form()
+        cluster.stop("metadata", 3)
+        self.assertEqual(cluster.run("access", "create", "last").returncode, 0)
+        cluster.stop("metadata", 2)
+
+        def system_group(node):
+            return cluster.run("cluster", "recover", "--group", "0", "--force", "--dry-run", config=cluster.config("metadata", node, (1, 2, 3))).stdout
+        wait_for(lambda: "given up: the later entries of node 1" in system_group(3), "node 1 leads no more, and has more")
+        cluster.stop("metadata", 1)
+        cluster.start("metadata", 3)
+        wait_for(lambda: re.search(r"\n  3 .* up\n", system_group(1)), "node 3 answers")
+        self.assertRegex(system_group(1), r"may be lost: .*\n\nNode 1 becomes")
+
     def test_a_wrong_id_removes_nobody(self):
         self.form()
         self.assertIn("there is no metadata node 99", self.cluster.run("cluster", "remove-replica", "--node", "99").stderr)

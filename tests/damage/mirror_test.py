@@ -381,6 +381,17 @@ class Standby(Mirrored):
             self.assertEqual(writers.find_lost(), {})
             self.await_standby()
 
+    def test_a_repair_that_loses_nothing_ends_with_its_next_steps(self):
+        host = self.begin_with_standby()
+        with self.reporting(host, "repair"):
+            self.write("before")
+            host.systemctl("stop", "openefs-metadata")
+            table = max(pathlib.Path(host.path("data/metadata/group-1")).glob("**/*.sst"), key=os.path.getsize)
+            single_host.flip(table, table.stat().st_size // 2, 0)
+            self.assertRegex(self.recover(), "(?s)group 1 is restored from the mirror.*Next:")
+            self.assert_all_read()
+            self.await_standby()
+
     def test_it_takes_over_when_it_has_more_than_the_mirror(self):
         host = self.begin_with_standby()
         with self.reporting(host, "ahead"):

@@ -45,11 +45,14 @@ absl::Status AddClientNetworks(Draft& draft, const std::vector<std::string>& net
   return SetClientNetworks(draft, all);
 }
 
+absl::Status CheckClientNetworks(const std::vector<std::string>& networks) {
+  if (networks.size() <= kMostNamedNetworks) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("at most ", kMostNamedNetworks, " client networks can be named"));
+}
+
 absl::Status SetClientNetworks(Draft& draft, const std::vector<std::string>& networks) {
-  if (networks.size() > kMostNamedNetworks) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("at most ", kMostNamedNetworks, " client networks can be named"));
-  }
+  OPENEFS_RETURN_IF_ERROR(CheckClientNetworks(networks));
   pb::EfsSettings settings = ReadSettings(draft);
   settings.clear_named_client_networks();
   for (const std::string& each : networks) {

@@ -15,6 +15,9 @@ absl::StatusOr<std::vector<std::string>> ReadClientNetworks(metadata::RecordStor
 
 pb::HostNetworks ReadHostNetworks(Draft& draft);
 
+// INVALID_ARGUMENT: SetClientNetworks would refuse them. Pure.
+absl::Status CheckClientNetworks(const std::vector<std::string>& networks);
+
 // `networks` has CIDR blocks and perhaps metadata::kHostNetworks. Without that, the hosts' networks
 // are forgotten.
 absl::Status SetClientNetworks(Draft& draft, const std::vector<std::string>& networks);

@@ -336,6 +336,7 @@ GroupStatus Group::Status() const {
   status.commit_index = core_.commit_index();
   status.applied_index = applier_.applied_index();
   status.last_index = core_.log().last_index();
+  status.last_term = core_.log().last_term();
   status.first_index = core_.log().first_index();
   status.configuration = core_.configuration();
   status.configuration_committed = core_.configuration_committed();

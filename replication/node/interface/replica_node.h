@@ -117,10 +117,11 @@ struct GroupStatus {
   std::vector<Follower> followers;    // the leader's view
   raft::Configuration configuration;  // in effect, as far as this replica knows
   bool configuration_committed = false;
-  std::string rebuild;  // why it is being rebuilt and what that waits for; empty: it is not
-  bool quiet = false;   // nothing is outstanding, no heartbeats are sent: quiet.h
-  uint64_t life = 0;    // how often this replica began anew
-  bool placed = false;  // ReplicaNode::Place has brought it here, and has not taken it away
+  std::string rebuild;     // why it is being rebuilt and what that waits for; empty: it is not
+  bool quiet = false;      // nothing is outstanding, no heartbeats are sent: quiet.h
+  uint64_t life = 0;       // how often this replica began anew
+  bool placed = false;     // ReplicaNode::Place has brought it here, and has not taken it away
+  uint64_t last_term = 0;  // of the entry at `last_index`
 };
 
 class ReplicaNode {

@@ -89,6 +89,11 @@ absl::StatusOr<QuorumRecovery::Survey> QuorumRecovery::Inspect(GroupId group,
       log->configurations.empty() ? log->configuration : log->configurations.rbegin()->second;
   if (survey.members.voters.empty()) survey.members = MembersOnRecord(group);
   survey.last_index = std::max(applied_index, log->contents.last_index);
+  if (log->contents.last_index >= applied_index) {
+    const auto& terms = log->contents.terms;
+    survey.last_term = terms.empty() ? log->contents.previous_term : terms.back().term;
+  }
+  survey.commit_index = std::clamp(log->hard_state.commit, applied_index, survey.last_index);
   survey.unapplied = std::move(log->contents.recent);
   const pb::GroupRebuild* const mark = identity_->FindRebuild(group);
   if (mark != nullptr && mark->step() != pb::GroupRebuild::DONE) survey.quarantine = mark->why();

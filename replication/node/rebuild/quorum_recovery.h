@@ -46,6 +46,8 @@ class QuorumRecovery {
   struct Survey {
     raft::Configuration members;
     uint64_t last_index = 0;
+    uint64_t last_term = 0;  // 0: the log does not reach the store's last entry
+    uint64_t commit_index = 0;
     std::vector<raft::Entry> unapplied;
     std::string quarantine;  // why the replica waits to be rebuilt; empty: it does not
   };
