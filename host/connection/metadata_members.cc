@@ -218,4 +218,20 @@ std::unique_ptr<FollowingClient> FollowMetadataMembers(
       addresses, std::move(cluster_id), std::move(security), options, std::move(members_file));
 }
 
+std::map<NodeId, std::string> AddressesOf(const RoleConfig& config) {
+  std::vector<MetadataNodeConfig> nodes = config.metadata_nodes;
+  if (!config.members_file.empty())
+    AddRememberedMembers(config.members_file, config.cluster_id, &nodes);
+  std::map<NodeId, std::string> addresses;
+  for (const auto& node : nodes) addresses[node.id] = node.address;
+  return addresses;
+}
+
+std::unique_ptr<FollowingClient> ConnectToMetadata(const RoleConfig& config,
+                                                   const calls::SecurityPtr& security,
+                                                   const metadata::MetadataClientOptions& options) {
+  return FollowMetadataMembers(AddressesOf(config), config.cluster_id, security, options,
+                               config.members_file);
+}
+
 }  // namespace openefs

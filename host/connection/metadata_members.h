@@ -40,4 +40,12 @@ std::unique_ptr<FollowingClient> FollowMetadataMembers(
     calls::SecurityPtr security, const metadata::MetadataClientOptions& options,
     std::string members_file = "");
 
+// host:port of the metadata nodes that the configuration names, and of those that were found since.
+std::map<NodeId, std::string> AddressesOf(const RoleConfig& config);
+
+// A client of the metadata nodes that the configuration names, and of those that join later.
+std::unique_ptr<FollowingClient> ConnectToMetadata(
+    const RoleConfig& config, const calls::SecurityPtr& security,
+    const metadata::MetadataClientOptions& options = {});
+
 }  // namespace openefs

@@ -23,12 +23,4 @@ void ForbidCoreDumps(const RoleConfig& config);
 // answer are no errors.
 absl::Status RunRoleProcess(Role role, const std::string& file, bool waits, Remarks& remarks);
 
-// host:port of the metadata nodes that the configuration names, and of those that were found since.
-std::map<NodeId, std::string> AddressesOf(const RoleConfig& config);
-
-// A client of the metadata nodes that the configuration names, and of those that join later.
-std::unique_ptr<FollowingClient> ConnectToMetadata(
-    const RoleConfig& config, const calls::SecurityPtr& security,
-    const metadata::MetadataClientOptions& options = {});
-
 }  // namespace openefs
