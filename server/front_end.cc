@@ -20,7 +20,6 @@
 #include "metadata/client/cluster_watcher.h"
 #include "metadata/client/maintenance_windows.h"
 #include "metadata/contract/features.h"
-#include "metadata/contract/inode_leases.h"
 #include "server/dns/name_server.h"
 #include "server/dns/name_table.h"
 #include "server/exports/address_certificates.h"
@@ -115,8 +114,7 @@ class FrontEndImpl final : public FrontEnd {
     if (options_.lease_cache_bytes != 0) {
       cache_tender_ = std::make_unique<CacheTender>(
           services(), io_,
-          cache::LeaseCacheOptions{.max_bytes = options_.lease_cache_bytes, .zone = options_.az},
-          watcher_->Latest()->rules());
+          cache::LeaseCacheOptions{.max_bytes = options_.lease_cache_bytes, .zone = options_.az});
     }
     grants_ = std::make_unique<traffic::GrantAgent>(id_, &program_->flows(), metadata_, clock_);
     meters_ = std::make_unique<traffic::MeterAgent>(id_, &program_->flows(), metadata_);
@@ -209,8 +207,7 @@ class FrontEndImpl final : public FrontEnd {
     if (!options_.tls_certificate.empty() || !options_.tls_key.empty()) {
       options.given = [tls = tls_] { return tls->given_context(); };
     }
-    return std::make_unique<AddressCertificates>(std::move(options), &services_->metadata(),
-                                                 vault_.get(), clock_, stop_);
+    return std::make_unique<AddressCertificates>(std::move(options), vault_.get(), clock_, stop_);
   }
 
   std::vector<std::string> NamesOf(const std::string& address) const {
@@ -322,10 +319,6 @@ class FrontEndImpl final : public FrontEnd {
     *self->add_limits() = LimitUseOf("connections", server_->connections(),
                                      rpc::ServerOptions().max_connections, scope);
     *self->add_limits() = FileDescriptorUse(scope);
-    if (cache_tender_ != nullptr) {
-      // No client is claimed, but programs written for release 0.2.0 read this limit.
-      *self->add_limits() = LimitUseOf("claimed_clients", 0, metadata::kMaxClientsPerHolder, scope);
-    }
     if (keeper_ != nullptr) {
       *self->add_limits() =
           LimitUseOf("floating_addresses", keeper_->weight(), AddressKeeper::kMostAddresses, scope);

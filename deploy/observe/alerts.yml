@@ -57,7 +57,7 @@ groups:
           what_to_do: "Run openefs cluster status or openefs backup jobs: they name the cause"
 
       - alert: OpenefsLimitNear
-        expr: max by (limit) (openefs_cluster_limit_used_percent{limit!="claimed_clients"}) >= 80
+        expr: max by (limit) (openefs_cluster_limit_used_percent) >= 80
         for: 5m
         labels: {severity: ticket}
         annotations:

@@ -141,7 +141,6 @@ tests:
     input_series:
       - {series: 'openefs_cluster_limit_used_percent{limit="clients", instance="c1"}', values: '85x40'}
       - {series: 'openefs_cluster_limit_used_percent{limit="connections", instance="c1"}', values: '79x40'}
-      - {series: 'openefs_cluster_limit_used_percent{limit="claimed_clients", instance="c1"}', values: '100x40'}
     alert_rule_test:
       - {alertname: OpenefsLimitNear, eval_time: 4m, exp_alerts: []}
       - eval_time: 6m

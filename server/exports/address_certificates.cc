@@ -5,9 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "common/ids.h"
 #include "common/log.h"
-#include "metadata/client/execute.h"
 #include "metadata/secrets/server_certificate.h"
 #include "server/rpc/await.h"
 
@@ -26,11 +24,9 @@ constexpr int64_t kMaxCertificateAgeMs = tls::kServerCertificateSeconds * 1'000 
 
 }  // namespace
 
-AddressCertificates::AddressCertificates(Options options, metadata::MetadataClient* client,
-                                         metadata::Vault* vault, const Clock* clock,
-                                         std::shared_ptr<StopSignal> stop)
+AddressCertificates::AddressCertificates(Options options, metadata::Vault* vault,
+                                         const Clock* clock, std::shared_ptr<StopSignal> stop)
     : options_(std::move(options)),
-      client_(client),
       vault_(vault),
       clock_(clock),
       stop_(std::move(stop)),
@@ -52,7 +48,6 @@ boost::asio::awaitable<rpc::TlsUpgrades::Context> AddressCertificates::ContextFo
 }
 
 std::shared_ptr<tls::ServerContext> AddressCertificates::Find(const std::string& address) {
-  if (!is_enabled_) return nullptr;
   if (options_.given != nullptr) return {std::shared_ptr<void>(), options_.given()};  // not owned
   const std::vector<std::string> names = options_.names_of(address);
   const int64_t now_ms = clock_->WallMs();
@@ -74,26 +69,9 @@ std::shared_ptr<tls::ServerContext> AddressCertificates::Find(const std::string&
 }
 
 rpc::TlsUpgrades::Context AddressCertificates::Obtain(const std::string& address) {
-  if (absl::Status enabled = CheckFeatureVersion(); !enabled.ok()) return enabled;
   if (auto known = Find(address)) return known;
   if (options_.given == nullptr) return Issue(address);
   return absl::UnavailableError("the files in tls_certificate and tls_key cannot be used");
-}
-
-// Until the upgrade is finalized, a mount could fail over to a front-end that refuses its probe.
-absl::Status AddressCertificates::CheckFeatureVersion() {
-  if (is_enabled_) return absl::OkStatus();
-  if (stop_->Stopped()) return absl::CancelledError("stopping");
-  pb::Operation operation;
-  operation.mutable_get_cluster_state()->set_brief(true);
-  const auto result =
-      metadata::Execute(*client_, kSystemGroup, std::move(operation), {.signal = stop_});
-  if (!result.ok() || !result->has_cluster_state()) {
-    return absl::UnavailableError("the metadata service does not answer");
-  }
-  is_enabled_ = result->cluster_state().serves_rpc_with_tls();
-  if (is_enabled_) return absl::OkStatus();
-  return absl::FailedPreconditionError("xprtsec needs feature version 29: openefs cluster upgrade");
 }
 
 rpc::TlsUpgrades::Context AddressCertificates::Issue(const std::string& address) {

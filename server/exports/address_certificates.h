@@ -3,7 +3,6 @@
 // (docs/decisions/0090-a-certificate-for-each-address.md).
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -19,7 +18,6 @@
 #include "server/rpc/tls_upgrades.h"
 
 namespace openefs::metadata {
-class MetadataClient;
 class Vault;
 }  // namespace openefs::metadata
 
@@ -39,8 +37,8 @@ class AddressCertificates final : public rpc::TlsUpgrades {
   };
 
   // The pointers outlive it. `stop` has said so before it is destroyed.
-  AddressCertificates(Options options, metadata::MetadataClient* client, metadata::Vault* vault,
-                      const Clock* clock, std::shared_ptr<StopSignal> stop);
+  AddressCertificates(Options options, metadata::Vault* vault, const Clock* clock,
+                      std::shared_ptr<StopSignal> stop);
 
   boost::asio::awaitable<Context> ContextFor(std::string address) override;
 
@@ -57,19 +55,16 @@ class AddressCertificates final : public rpc::TlsUpgrades {
 
   // On the worker's thread.
   Context Obtain(const std::string& address);
-  absl::Status CheckFeatureVersion();
   Context Issue(const std::string& address) ABSL_LOCKS_EXCLUDED(mu_);
 
   void LogFailure(const char* event, const std::string& address, const absl::Status& status);
 
   // Constant.
   const Options options_;
-  metadata::MetadataClient* const client_;
   metadata::Vault* const vault_;
   const Clock* const clock_;
   const std::shared_ptr<StopSignal> stop_;
 
-  std::atomic<bool> is_enabled_ = false;  // by the cluster's feature version, which never falls
   LogGate log_gate_;
   Mutex mu_;
   std::map<std::string, Certificate> certificates_ ABSL_GUARDED_BY(mu_);  // by address

@@ -7,6 +7,7 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <chrono>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -19,7 +20,6 @@
 #include "metadata/client/client_networks.h"
 #include "metadata/client/effective_throughput.h"
 #include "metadata/client/find_record.h"
-#include "metadata/client/legacy_paths.h"
 #include "metadata/client/mount_addresses.h"
 #include "metadata/secrets/data_key.h"
 #include "proto/home_directory_keys.h"
@@ -47,6 +47,14 @@ bool IsTunnel(const std::string& address) { return address == rpc::kTunnelAddres
 // A host connects to an address of its own from that same address.
 bool IsOwnHost(const Arrival& arrival) {
   return arrival.peer == arrival.address || metadata::IsLoopback(arrival.peer);
+}
+
+// The one that configured addresses export as "/". Without an id: there is none.
+pb::FileSystem OldestFileSystem(const pb::ClusterState& cluster) {
+  const auto& all = cluster.file_systems();
+  const auto oldest = std::ranges::min_element(
+      all, {}, [](const pb::FileSystem& fs) { return std::tuple(fs.created_ms(), fs.fs_id()); });
+  return oldest == all.end() ? pb::FileSystem() : *oldest;
 }
 
 // A copy that is still being filled has its fs_id already.
@@ -127,10 +135,8 @@ ExportTable::ExportTable(Services* services, metadata::Vault* vault,
 }
 
 void ExportTable::SetCluster(const pb::ClusterState& cluster) {
-  const pb::FileSystem oldest = metadata::OldestFileSystem(cluster);
-  const std::map<FileSystemId, std::string> paths = metadata::LegacyPaths(cluster);
+  const pb::FileSystem oldest = OldestFileSystem(cluster);
   MutexLock lock(mu_);
-  if (std::exchange(legacy_paths_, paths) != paths) ++version_;
   oldest_name_ = oldest.name();
   if (std::exchange(oldest_, oldest.fs_id()) == oldest.fs_id() && oldest_since_ms_) return;
   oldest_since_ms_ = oldest_since_ms_ ? services_->clock().MonotonicMs() : 0;
@@ -164,10 +170,6 @@ uint64_t ExportTable::version() const {
 bool ExportTable::Matters(const metadata::Record& record) {
   if (record.key == efs_keys::Maintenance() || user_groups_.Take(record)) return false;
   if (record.key.starts_with(efs_keys::AllFileSystems())) return file_systems_.Take(record);
-  MutexLock lock(mu_);
-  if (record.key.starts_with(efs_keys::MountTargets(efs_keys::kUsualAccount))) {
-    mount_targets_.Take(record);
-  }
   return true;
 }
 
@@ -332,11 +334,6 @@ std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
   SetTraffic(to->file_system, exported.get());
   SetFileAudit(to->file_system, arrival, exported.get());
   GrantRights(std::move(rights), exported.get());
-  // A mount target, like a client's certificate, stands for one file system.
-  if (exported->may_mount && exported->mount_target.empty() && arrival.file_system == 0) {
-    MutexLock lock(mu_);
-    exported->has_legacy_paths = !legacy_paths_.empty();
-  }
   return exported;
 }
 
@@ -348,76 +345,6 @@ absl::Status ExportTable::CheckNewMount(const Arrival& arrival) const {
   return absl::FailedPreconditionError(absl::StrCat(
       "the claim of ", id, " was deleted, so its files will be deleted with its last ",
       "VolumeSnapshot; to keep and mount it, run `openefs fs update ", id, " --undelete`"));
-}
-
-FileSystemId ExportTable::ResolveLegacyPath(std::string_view name) const {
-  if (!name.starts_with("fs-")) return 0;
-  MutexLock lock(mu_);
-  for (const auto& [id, path] : legacy_paths_) {
-    if (path == name) return id;
-  }
-  return 0;
-}
-
-// Whether the file system has mount targets, and none of them would give the client all of it.
-bool ExportTable::IsShutOut(const Arrival& arrival, const std::string& file_system,
-                            const pb::EfsFileSystem& record) const {
-  std::set<std::string> keys;
-  {
-    MutexLock lock(mu_);
-    keys = mount_targets_.KeysOf(file_system);
-  }
-  bool has_targets = false;
-  for (const std::string& key : keys) {
-    const auto target = FindRecord<pb::EfsMountTarget>(records_, key);
-    if (!target || target->file_system() != file_system) continue;
-    if (target->access_point().empty() && Admits({record, *target}, arrival).ok()) return false;
-    has_targets = true;
-  }
-  return has_targets || !Admits({record, {}}, arrival).ok();
-}
-
-// To the client it is the same server, so the scope stays. All else is the file system's own.
-std::shared_ptr<const Export> ExportTable::FindLegacyPath(const Arrival& arrival,
-                                                          const Export& parent,
-                                                          FileSystemId file_system) const {
-  if (file_system == parent.fs_id()) {
-    // Linux refuses a directory that contains itself, so the alias has its own handles and fsid.
-    auto alias = std::make_shared<Export>(parent);
-    alias->handle_realm = kRootAliasRealm;
-    alias->is_legacy_path = true;
-    return alias;
-  }
-  std::string name;
-  {
-    MutexLock lock(mu_);
-    const auto found = legacy_paths_.find(file_system);
-    // An oldest file system that is not the parent was created by a user.
-    if (found == legacy_paths_.end() || file_system == oldest_) return nullptr;
-    name = found->second;
-  }
-  // It has no record, and so no policy, until it is adopted after `openefs cluster upgrade`.
-  pb::EfsFileSystem fs;
-  const metadata::Record record =
-      records_.Find(efs_keys::FileSystem(efs_keys::kUsualAccount, name));
-  if (!fs.ParseFromString(record.value) || fs.state() == pb::EFS_DELETING) return nullptr;
-  auto exported = std::make_shared<Export>(
-      services_->secrets(),
-      ExportIdentity{.file_system = parent.fs_id(), .secure = arrival.secure});
-  exported->client = arrival.peer;
-  exported->root.set_fs_id(file_system);
-  exported->flow.fs_id = file_system;
-  exported->groups = user_groups_.For(fs);
-  SetDataKey(fs, exported.get());
-  SetTraffic(fs, exported.get());
-  SetFileAudit(fs, arrival, exported.get());
-  GrantRights(
-      IsShutOut(arrival, name, fs)
-          ? policy::MountRights{.reason = "no mount target of " + name + " admits the client"}
-          : RightsOf(arrival, fs, {}),
-      exported.get());
-  exported->is_legacy_path = true;
-  return exported;
 }
 
 // The vault or an outside KMS is asked for a key when the first client needs it. That one would

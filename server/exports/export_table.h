@@ -7,7 +7,6 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -25,7 +24,6 @@
 #include "proto/metadata.pb.h"
 #include "server/exports/client_identity.h"
 #include "server/exports/host_networks.h"
-#include "server/exports/mount_target_index.h"
 #include "server/exports/policy_cache.h"
 #include "server/exports/user_group_tables.h"
 #include "server/exports/vault_keys.h"
@@ -68,9 +66,6 @@ class ExportTable final : public ExportSource {
   boost::asio::awaitable<bool> Identify(std::optional<std::string> certificate,
                                         Arrival* arrival) override;
   std::shared_ptr<const Export> Find(const Arrival& arrival) const override;
-  FileSystemId ResolveLegacyPath(std::string_view name) const override;
-  std::shared_ptr<const Export> FindLegacyPath(const Arrival& arrival, const Export& parent,
-                                               FileSystemId file_system) const override;
   absl::Status CheckNewMount(const Arrival& arrival) const override;
   bool MayBeOutdated(const std::string& address) const override;
   bool IsReady() const override;
@@ -103,8 +98,6 @@ class ExportTable final : public ExportSource {
                                const pb::EfsMountTarget& target) const;
   absl::Status Admits(const Destination& to, const Arrival& arrival) const;
   uint64_t DeletionsOf(const std::string& access_point) const;
-  bool IsShutOut(const Arrival& arrival, const std::string& file_system,
-                 const pb::EfsFileSystem& record) const ABSL_LOCKS_EXCLUDED(mu_);
 
   // Constant.
   Services* const services_;
@@ -118,8 +111,6 @@ class ExportTable final : public ExportSource {
   mutable Mutex mu_;
   FileSystemId oldest_ ABSL_GUARDED_BY(mu_) = 0;  // 0: there is none
   std::string oldest_name_ ABSL_GUARDED_BY(mu_);
-  std::map<FileSystemId, std::string> legacy_paths_ ABSL_GUARDED_BY(mu_);
-  MountTargetIndex mount_targets_ ABSL_GUARDED_BY(mu_);  // of the default account
   // Monotonic; 0: before records were first asked for. Unset: the cluster was not heard of yet.
   std::optional<int64_t> oldest_since_ms_ ABSL_GUARDED_BY(mu_);
   metadata::FileSystemIndex file_systems_;

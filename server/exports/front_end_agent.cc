@@ -75,7 +75,7 @@ void FrontEndAgent::Tell() {
   if (fresh) on_answer_(answer);
 }
 
-// Once for each reason. Metadata nodes of an earlier version do not know the question.
+// Once for each reason.
 void FrontEndAgent::SayWhyNot(const absl::Status& why) {
   std::string refusal = why.ToString();
   if (refusal != last_refusal_) {

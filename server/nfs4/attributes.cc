@@ -134,7 +134,7 @@ void EncodeChange(const AttributeSource& source, xdr::Writer& writer) {
 }
 void EncodeFsid(const AttributeSource& source, xdr::Writer& writer) {
   writer.U64(WholeFileSystem(source.attributes.file().fs_id()));
-  writer.U64(source.handle_realm == kRootAliasRealm ? 1 : 0);
+  writer.U64(0);
 }
 void EncodeLeaseTime(const AttributeSource& source, xdr::Writer& writer) {
   writer.U32(source.lease_seconds);

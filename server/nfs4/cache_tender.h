@@ -1,9 +1,6 @@
-// Runs a front-end's lease cache (server/cache): turns it on when the cluster's feature version
-// allows, tends it, and publishes its metrics.
+// Runs a front-end's lease cache (server/cache): turns it on, tends it, and publishes its metrics.
 #pragma once
 
-#include <boost/asio/awaitable.hpp>
-#include <cstdint>
 #include <memory>
 
 #include "server/cache/lease_cache.h"
@@ -15,10 +12,8 @@ namespace openefs::nfs4 {
 
 class CacheTender {
  public:
-  // `services` and `io` outlive it, and it outlives all requests. `rules`: the cluster's feature
-  // version as last heard.
-  CacheTender(Services* services, rpc::IoPool* io, cache::LeaseCacheOptions options,
-              uint32_t rules);
+  // `services` and `io` outlive it, and it outlives all requests.
+  CacheTender(Services* services, rpc::IoPool* io, cache::LeaseCacheOptions options);
 
   // Any thread.
   cache::LeaseCache& cache() { return *cache_; }
@@ -26,14 +21,12 @@ class CacheTender {
 
  private:
   void RunRound();
-  boost::asio::awaitable<void> AskForRules();
   void Publish();
 
   Services* const services_;
   const std::shared_ptr<cache::LeaseCache> cache_;
 
   // On the io thread only.
-  int64_t ask_again_ms_ = 0;
   cache::LeaseCache::Stats published_;
 
   Rounds rounds_;  // last: it uses the rest

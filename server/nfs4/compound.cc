@@ -15,7 +15,6 @@
 #include "server/nfs4/compound_reply.h"
 #include "server/nfs4/compound_runner.h"
 #include "server/nfs4/find_session.h"
-#include "server/nfs4/legacy_mounts.h"
 #include "server/nfs4/operation_metrics.h"
 #include "server/nfs4/sequence.h"
 #include "server/nfs4/services.h"
@@ -192,8 +191,6 @@ awaitable<ReplyBody> RunInSession(CompoundContext& context, DecodedCompound& com
   if (refused == NFS4_OK) refused = CheckSlots(*found.session, sequence);
   if (refused != NFS4_OK) co_return FirstFailed(compound, refused);
 
-  // Only now, because the session belongs to the export of "/".
-  if (call.legacy_mounts != nullptr) call.legacy_mounts->Route(&compound, &context);
   context.credentials = context.exported->CredentialsFor(std::move(call.credentials));
   context.session = found.session;
   context.client_id = found.session->client_id;
@@ -252,7 +249,6 @@ awaitable<CompoundAnswer> RunCompound(Services& services, CompoundCall call) {
   context.io.message_bytes = call.record_bytes;
   const DecodedOperation& first = compound->operations.front();
   if (compound->minor_version == 0) {
-    if (call.legacy_mounts != nullptr) call.legacy_mounts->Route(&*compound, &context);
     context.claimed = std::move(call.credentials);
     context.slot = ReplayKeyOf(context, *compound, {call.xid, std::move(call.peer)});
     context.slot->set_may_be_resent(call.may_be_resent);

@@ -21,7 +21,6 @@ class Connection;  // server/traffic/ticket.h
 
 namespace openefs::nfs4 {
 
-class LegacyMounts;  // server/nfs4/legacy_mounts.h
 class Services;
 
 struct CompoundCall {
@@ -37,9 +36,8 @@ struct CompoundCall {
   traffic::Connection* traffic = nullptr;  // null: it is neither throttled nor counted
   // With `traffic`: what is exported to the connection by now. Null: nothing any more.
   std::function<std::shared_ptr<const Export>()> exported_now = {};
-  LegacyMounts* legacy_mounts = nullptr;  // null: the connection has none
-  uint64_t* tunnel_client = nullptr;      // as in CompoundContext
-  bool may_be_resent = false;             // as in pb::SlotRef
+  uint64_t* tunnel_client = nullptr;  // as in CompoundContext
+  bool may_be_resent = false;         // as in pb::SlotRef
 };
 
 struct CompoundAnswer {

@@ -49,8 +49,8 @@ bool MayFailLate(const Operation& operation) {
   return opcode == OP_READ || opcode == OP_LISTXATTRS;  // unreachable data; too small a page
 }
 
-// Linux sends PUTFH, SAVEFH, PUTFH and COPY also if the source is on another server, or in another
-// file system under "/fs-ID". It copies by itself after XDEV, but fails if a handle is refused.
+// Linux sends PUTFH, SAVEFH, PUTFH and COPY also if the source is on another server. It copies by
+// itself after XDEV, but fails if a handle is refused.
 bool CopiesAcrossExports(std::span<const DecodedOperation> rest, nfsstat4 status) {
   if (status != NFS4ERR_STALE && status != NFS4ERR_BADHANDLE) return false;
   const auto is_at = [rest](size_t index, nfs_opnum4 opcode) {

@@ -6,7 +6,6 @@
 #include <cstdint>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/flat_hash_set.h"
 #include "common/ids.h"
 #include "common/mutex.h"
 #include "proto/cluster.pb.h"
@@ -28,8 +27,7 @@ class DirectMounts {
 
  private:
   mutable Mutex mu_;
-  absl::flat_hash_map<const LastRequestMs*, absl::flat_hash_set<FileSystemId>> by_connection_
-      ABSL_GUARDED_BY(mu_);
+  absl::flat_hash_map<const LastRequestMs*, FileSystemId> by_connection_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace openefs::nfs4

@@ -74,8 +74,6 @@ struct Export {
   std::string data_reason;                      // of that
   ExportScope scope;                            // also server owner and server scope on the wire
   HandleRealm handle_realm = kWholeFileSystem;  // of the handles that its clients get
-  bool has_legacy_paths = false;                // "/fs-ID" may lead to another export
-  bool is_legacy_path = false;                  // it was reached that way
 
   // For which it was found, so that it can be found again without a connection. May be null.
   std::shared_ptr<const Arrival> arrival;

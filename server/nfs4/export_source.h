@@ -55,14 +55,6 @@ class ExportSource {
   // What a connection gets that came like this, in an object of its own: requests of many
   // connections would get into each other's way by counting references to one. Null: nothing.
   virtual std::shared_ptr<const Export> Find(const Arrival& arrival) const = 0;
-  // The file system that is served as "/NAME" where an export has legacy paths. 0: none.
-  virtual FileSystemId ResolveLegacyPath(std::string_view /*name*/) const { return 0; }
-  // What a connection that has `parent` gets of that file system. Null: nothing.
-  virtual std::shared_ptr<const Export> FindLegacyPath(const Arrival& /*arrival*/,
-                                                       const Export& /*parent*/,
-                                                       FileSystemId /*file_system*/) const {
-    return nullptr;
-  }
   // FAILED_PRECONDITION: the mounts that use this tunnel go on, but no new one should be made.
   virtual absl::Status CheckNewMount(const Arrival& /*arrival*/) const { return absl::OkStatus(); }
   // Whether it is not known for a while now whose `address` is, and who may do what there. Nobody

@@ -17,8 +17,6 @@ namespace openefs::nfs4 {
 // Where a handle holds: at one access point, or wherever a whole file system is exported.
 using HandleRealm = uint64_t;
 inline constexpr HandleRealm kWholeFileSystem = 0;
-// Of the file system at "/" where it is reached as "/fs-ID". Access points have odd realms.
-inline constexpr HandleRealm kRootAliasRealm = 2;
 
 // Any thread. The MAC keeps clients from making up handles: it is what stands between a client and
 // a file below a directory it may not search. It is bound to the access point, so that a handle got

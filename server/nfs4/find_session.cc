@@ -42,7 +42,7 @@ awaitable<std::optional<pb::OperationResult>> AskAbout(Services& services, FileS
 }
 
 // Says that the session comes through several front-ends, before anything is done for it here.
-// False: the metadata does not answer. One whose rules are older does not know the question.
+// False: the metadata does not answer.
 awaitable<bool> Share(Services& services, FileSystemId fs_id, std::string_view id) {
   pb::Operation operation;
   operation.mutable_share_session()->set_session_id(id.data(), id.size());

@@ -45,7 +45,7 @@ bool MayRenewLease(const CompoundContext& context, int64_t asked_ns);
 boost::asio::awaitable<nfsstat4> RenewLease(const CompoundContext& context);
 
 // Gives the back channel of a session that was made elsewhere a slot that only this front-end uses.
-// False: the metadata does not answer, or its rules are older.
+// False: the metadata does not answer.
 boost::asio::awaitable<bool> TakeCallbackSlot(Services& services, Session& session);
 
 // Whether requests of a session that is known here may be missing, because the client sends some

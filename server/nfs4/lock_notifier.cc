@@ -133,9 +133,7 @@ class LockNotifier::Impl {
         [&](auto done) { services_.metadata().Execute(std::move(request), std::move(done)); });
   }
 
-  // A leader of release 0.2.0 rejects the request.
   static pb::FsError OutcomeOf(const Response& response) {
-    if (absl::IsInvalidArgument(response.status())) return pb::FS_NOTSUPP;
     const bool is_answered = response.ok() && (*response)->results_size() == 1;
     return is_answered ? (*response)->results(0).error() : pb::FS_DELAY;
   }

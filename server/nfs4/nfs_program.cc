@@ -11,7 +11,6 @@
 #include "metadata/contract/replay_slots.h"
 #include "proto/nfs4.h"
 #include "server/nfs4/compound.h"
-#include "server/nfs4/legacy_mounts.h"
 #include "server/traffic/ticket.h"
 
 namespace openefs::nfs4 {
@@ -40,7 +39,6 @@ class Mount final : public rpc::ConnectionState {
   // Null while the client has never had the right to mount.
   traffic::Connection* traffic() { return traffic_.has_value() ? &*traffic_ : nullptr; }
 
-  LegacyMounts* legacy_mounts() { return &legacy_mounts_; }
   // Null unless the peer is a tunnel: stunnel, or efs-proxy with or without TLS. With RFC 9289, all
   // connections of a host are one client.
   uint64_t* tunnel_client() {
@@ -55,12 +53,9 @@ class Mount final : public rpc::ConnectionState {
   void End() override {
     ConnectionState::End();
     if (traffic_.has_value()) traffic_->End();
-    legacy_mounts_.End();
   }
 
-  bool CrowdsWaiters() const override {
-    return traffic_->flow().HasParkedMuch() || legacy_mounts_.CrowdsWaiters();
-  }
+  bool CrowdsWaiters() const override { return traffic_->flow().HasParkedMuch(); }
 
   // A reply may come before the connection's first request.
   std::string ClientName() const override {
@@ -109,10 +104,8 @@ class Mount final : public rpc::ConnectionState {
     clients_->Put(this, arrival_, *exported_);
     if (!exported_->may_mount) return;
     JoinFlow(exported_->flow);
-    if (exported_->mount_target.empty()) NoteDirectMount(exported_->fs_id());
+    if (exported_->mount_target.empty()) direct_->Add(&last_request_ms_, exported_->fs_id());
   }
-
-  void NoteDirectMount(FileSystemId file_system) { direct_->Add(&last_request_ms_, file_system); }
 
   void JoinFlow(const traffic::FlowSettings& settings) {
     if (!traffic_.has_value())
@@ -132,8 +125,6 @@ class Mount final : public rpc::ConnectionState {
   traffic::FlowTable* const flows_;
   std::optional<traffic::Connection> traffic_;
   Arrival arrival_;
-  LegacyMounts legacy_mounts_{
-      exports_, &arrival_, log_, flows_, this, [this](FileSystemId id) { NoteDirectMount(id); }};
   DirectMounts::LastRequestMs last_request_ms_ = INT64_MIN;
   uint64_t version_ = 0;  // of the source, before it was asked last; 0: never
   std::shared_ptr<const Export> exported_;
@@ -201,7 +192,7 @@ boost::asio::awaitable<rpc::Results> NfsProgram::Run(rpc::Call call) {
                         call.record_bytes,         call.xid,
                         mount->arrival()->peer,    std::move(call.client),
                         mount->traffic(),          [mount] { return mount->exported(); },
-                        mount->legacy_mounts(),    mount->tunnel_client()};
+                        mount->tunnel_client()};
   compound.may_be_resent = mount->CountRequest();
   const int64_t began_ns = services_->clock().MonotonicNs();
   mount->NoteRequest(began_ns / 1'000'000);

@@ -60,9 +60,6 @@ class Operation {
   // Whether the client sleeps until a callback if the operation is denied.
   virtual bool MayAwaitCallback() const { return false; }
 
-  // The handle of a PUTFH, or the name of a LOOKUP. Empty for other operations.
-  virtual std::string_view Target() const { return {}; }
-
   // Upper bound of the reply's bytes for these arguments, for NFS4ERR_REP_TOO_BIG. Asked before
   // Plan and after it, which may lower the bound to what it asked the metadata for.
   virtual uint32_t ReplyBytes() const { return info().max_reply_bytes; }

@@ -96,7 +96,7 @@ void MeterAgent::SendAll() {
   calls_.TakeAnswers(kPatienceMs);
 }
 
-// A group whose program or rules are older than meters refuses for good, and has no use for it.
+// What a group refuses for good is dropped.
 void MeterAgent::SendNext(GroupId group) {
   Unsent& unsent = unsent_[group];
   std::deque<pb::Operation>& queue = unsent.reports.empty() ? unsent.notes : unsent.reports;

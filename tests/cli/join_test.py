@@ -304,7 +304,7 @@ class JoinTest(Hosts):
         wait_for(lambda: [zone["nfs"] for zone in first.status().get("zones", [])] == ["serving"] * 3, "each zone passes its probe")
         used = {each["name"]: each["used"] for each in first.status()["limits"]}
         self.assertEqual([used[name] for name in ("metadata_nodes", "data_nodes", "front_ends")], [3, 3, 3])
-        self.assertLessEqual({"claimed_clients", "clients", "connections", "file_descriptors", "file_systems"}, set(used))
+        self.assertLessEqual({"clients", "connections", "file_descriptors", "file_systems"}, set(used))
         for host in self.hosts[:2]:
             wait_for(lambda: serves_nfs(host.address), "the first file system is exported")
         overhead(b"before")

@@ -109,9 +109,6 @@ class ExchangeId final : public SynchronousOperation {
                   xdr::Writer& reply) override {
     const pb::ExchangeIdResult& client = result.exchange_id();
     if (context.tunnel_client != nullptr) *context.tunnel_client = client.client_id();
-    // Until the upgrade is finalized, a mount could fail over to a front-end without NFSv4.2.
-    if (context.minor_version == 2 && !client.serves_minor_two())
-      return NFS4ERR_MINOR_VERS_MISMATCH;
     const ExportScope& scope = context.exported->scope;
     const uint32_t confirmed = client.confirmed() ? uint32_t{EXCHGID4_FLAG_CONFIRMED_R} : 0;
     reply.U64(context.exported->ClientIdToWire(client.client_id()));

@@ -12,7 +12,6 @@ class Lookup final : public SynchronousOperation {
   static std::unique_ptr<Operation> Decode(xdr::Reader& reader);
 
   const OperationInfo& info() const override { return kInfo; }
-  std::string_view Target() const override { return name_.bytes; }
   void Plan(CompoundContext&, pb::Operation* operation) override {
     operation->mutable_lookup()->set_name(name_.bytes);
   }

@@ -29,10 +29,8 @@ constexpr uint32_t kCancelled = 7;
 
 // Linux sleeps for 30 s between attempts at a lock if it expects a notice, so one is promised only
 // to a client that can be called. The answer holds until the file is closed.
-bool PromisesLockNotices(const CompoundContext& context, const pb::OpenResult& result) {
-  if (!result.serves_lock_polls() || context.session == nullptr ||
-      context.services->lock_notifier() == nullptr)
-    return false;
+bool PromisesLockNotices(const CompoundContext& context) {
+  if (context.session == nullptr || context.services->lock_notifier() == nullptr) return false;
   if (!context.session->back->awaits_bind()) return context.session->back->up();
   AskForPathOnce(*context.session);
   return true;
@@ -44,7 +42,7 @@ uint32_t ResultFlags(const CompoundContext& context, const pb::OpenResult& resul
   uint32_t flags = OPEN4_RESULT_LOCKTYPE_POSIX;
   if (result.confirm()) flags |= OPEN4_RESULT_CONFIRM;
   if (context.minor_version != 0) flags |= OPEN4_RESULT_PRESERVE_UNLINKED;
-  if (PromisesLockNotices(context, result)) flags |= OPEN4_RESULT_MAY_NOTIFY_LOCK;
+  if (PromisesLockNotices(context)) flags |= OPEN4_RESULT_MAY_NOTIFY_LOCK;
   return flags;
 }
 
@@ -219,8 +217,6 @@ bool Open::AsksForDelegation(CompoundContext& context) {
     return false;
   }
   if (IsSharded(context.exported->fs_id())) return false;
-  // A recall would name the file by a handle of the session's export.
-  if (context.exported->is_legacy_path) return false;
   const bool may_be_called = context.session->back->up();
   if (wanted != 0 && !may_be_called) return false;
   if (wanted == kWantReadDelegation || wanted == kWantAnyDelegation) return true;

@@ -14,7 +14,6 @@ class PutFh final : public SynchronousOperation {
   static std::unique_ptr<Operation> Decode(xdr::Reader& reader);
 
   const OperationInfo& info() const override { return kInfo; }
-  std::string_view Target() const override { return handle_; }
   void Plan(CompoundContext& context, pb::Operation* operation) override {
     context.put_inode = file_.inode();
     *operation->mutable_put_file()->mutable_file() = file_;

@@ -7,7 +7,6 @@ need_guest other 1 || exit
 readonly FILES=40
 dir=/mnt/nfs/leased-$RANDOM flag=$LAB_DIR/leased-$RANDOM
 
-events() { echo $(($(metric frontend-a "openefs_nfs_lease_events_total{event=\"$1\"}") + 0)); }
 cached_reads() { echo $(($(metric frontend-a 'openefs_nfs_lease_reads_total{source="cache"}') + 0)); }
 
 guest_exec other "mkdir $dir && cd $dir && for i in \$(seq $FILES) last; do echo bytes of \$i >\$i; done" || exit
@@ -19,7 +18,6 @@ for ((i = 1; i <= FILES && $(cached_reads) < before + 2; i++)); do
 done
 (( $(cached_reads) >= before + 2 )) || fault_fail "the front-end answers no read under a lease"
 guest_exec client "cat $dir/[0-9]* >/dev/null" || exit
-(( $(events open) == 0 )) || fault_fail "the front-end has opened $(events open) files itself"
 
 # Linux has none of the bytes yet.
 reader=$(guest_start client "exec 7<$dir/last; touch $flag.open
@@ -32,4 +30,4 @@ note "the removal took $(( ($(date +%s%N) - began) / 1000000 )) ms"
 cluster start frontend-a
 touch "$flag.removed"
 guest_wait client "$reader" "$RECOVERY_LIMIT_S" || fault_fail "the open file was not locked and read"
-echo "  checked: the front-end opens no file itself, and a file that was opened just before its death outlives its name"
+echo "  checked: a file that was opened just before its front-end died outlives its name"

@@ -422,9 +422,8 @@ TEST_CASE("leases: an idle front-end, or one that stops, leaves no row") {
   CHECK(world.CountRows(KeyTag::kLostOpens, kFs) == 0);
 }
 
-TEST_CASE("leases: none is granted with read_leases off, or before feature version 29") {
-  LeaseWorld world(GENERATE(LeaseWorld::Options{.read_leases = false},
-                            LeaseWorld::Options{.rules = kRulesInodeLeases - 1}));
+TEST_CASE("leases: none is granted with read_leases off") {
+  LeaseWorld world(LeaseWorld::Options{.read_leases = false});
   world.MakeFile("f", "first");
   LeaseClient reader(&world, &world.AddFrontEnd(), "reader");
   for (int i = 0; i < 40; ++i, world.AdvanceMs(250)) {

@@ -22,7 +22,7 @@ struct Issuer {
       : certificates({.names_of = [](const std::string& address) { return std::vector{address}; },
                       .given = nullptr,
                       .max_certificates = max_certificates},
-                     &cluster, vault.get(), &clock, std::make_shared<StopSignal>()) {}
+                     vault.get(), &clock, std::make_shared<StopSignal>()) {}
 
   // Null: there is none for now.
   std::shared_ptr<tls::ServerContext> At(const std::string& address) {

@@ -11,7 +11,6 @@
 
 #include "common/files.h"
 #include "common/tls/pem.h"
-#include "metadata/rules.h"
 #include "metadata/secrets/cluster_authority.h"
 #include "server/exports/server_names.h"
 #include "tests/common/temp_dir.h"
@@ -136,14 +135,6 @@ TEST_CASE("the operator's certificate serves every address once it is readable",
   zone.context = MakeTlsContext(authority.certificate);
   Await([&] { return zone.Shown(kFirst, "nfs.example.com", 1) == given.certificate; });
   CHECK(zone.Shown("127.0.0.1", "nfs.example.com", 1) == given.certificate);
-}
-
-TEST_CASE("probes are refused until the upgrade of the cluster is finalized", "[xprtsec]") {
-  XprtsecZone zone;
-  zone.metadata->rules = metadata::kRulesRpcWithTls - 1;
-  CHECK(RpcClient(zone.port(), kFirst).Probe(kNfs, 4) == "denied 5");
-  zone.metadata->rules = metadata::kRulesRpcWithTls;
-  CHECK_FALSE(zone.Shown(kFirst, kFirst).empty());
 }
 
 TEST_CASE("a host is one client over all its TLS connections, on any front-end", "[xprtsec]") {

@@ -3,7 +3,6 @@
 #include <string>
 
 #include "common/limits.h"
-#include "metadata/rules.h"
 #include "metadata/schema/extents.h"
 #include "tests/server/support/export_server.h"
 #include "tests/server/support/file_client.h"
@@ -37,17 +36,11 @@ struct MinorTwoMount {
   const OpenedFile target = files.Open("target");
 };
 
-TEST_CASE("4.2: mounts fall back to 4.1 until the upgrade is finalized") {
+TEST_CASE("4.2: READ_PLUS is not supported, and the opcode behind the last is illegal") {
   LocalServer server;
-  server.metadata->rules = metadata::kRulesMinorTwo - 1;
   NfsClient client(server.port());
   client.minor_version = 2;
-  const CompoundReply refused = client.Run(client.ExchangeId("host", 1));
-  CHECK(refused.status == NFS4ERR_MINOR_VERS_MISMATCH);
-  CHECK(refused.count == 0);
-  CHECK(NfsClient(server.port()).TryMount("host") == NFS4_OK);
-  server.metadata->rules = metadata::kRulesMinorTwo;
-  CHECK(client.TryMount("another host") == NFS4_OK);
+  CHECK(client.TryMount("host") == NFS4_OK);
   constexpr uint32_t kReadPlus = 68;
   CHECK(client.Run(client.InSession().Op(kReadPlus)).status == NFS4ERR_NOTSUPP);
   CHECK(client.Run(client.InSession().Op(OP_REMOVEXATTR + 1)).status == NFS4ERR_OP_ILLEGAL);
@@ -65,11 +58,9 @@ TEST_CASE("4.2: COPY is synchronous and stable, and stores no blob") {
   CHECK(m.Run(m.AtBoth().Copy({m.target.stateid, m.target.stateid})).status == NFS4ERR_BAD_STATEID);
 }
 
-TEST_CASE("4.2: the count of one COPY fits an int, also before an upgrade is finalized") {
+TEST_CASE("4.2: the count of one COPY fits an int") {
   constexpr uint64_t kSize = uint64_t{5} << 30;
   LocalServer server;
-  const uint32_t rules = GENERATE(metadata::kRulesMinorTwo, metadata::kNewestRules);
-  server.metadata->rules = rules;
   MinorTwoMount m(server.port());
   REQUIRE(m.files.Write(m.source, kSize - 3, "end") == NFS4_OK);
   const bool names_count = GENERATE(false, true);
@@ -81,7 +72,7 @@ TEST_CASE("4.2: the count of one COPY fits an int, also before an upgrade is fin
     const uint64_t count = reply.results.U64();
     REQUIRE((count > 0 && count <= INT32_MAX));
     done += count;
-    CHECK(m.files.Stat("target").size == (rules == metadata::kRulesMinorTwo ? kSize : done));
+    CHECK(m.files.Stat("target").size == done);
   }
   CHECK(m.files.Read(m.target, kSize - 3, 9).bytes == "end");
 }
