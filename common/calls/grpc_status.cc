@@ -5,7 +5,6 @@
 #include <string>
 
 #include "absl/strings/cord.h"
-#include "absl/strings/match.h"
 
 namespace openefs::calls {
 namespace {
@@ -16,8 +15,6 @@ constexpr size_t kMaxErrorBytes = 2'048;
 constexpr char kRevokedPayload[] = "openefs/revoked";
 // By gRPC's convention a google.rpc.Status: { code: 7 details { type_url: "openefs/revoked" } }.
 constexpr char kRevokedDetails[] = "\x08\x07\x1a\x11\x0a\x0fopenefs/revoked";
-// Release 7d5d84a7 sends no details, and looks for these words. They must stay as they are.
-constexpr char kRevokedText[] = "the caller's certificate is revoked";
 
 }  // namespace
 
@@ -30,7 +27,9 @@ bool IsRevokedCertificate(const absl::Status& status) {
   return status.GetPayload(kRevokedPayload).has_value();
 }
 
-absl::Status RevokedCallerError() { return MarkRevoked(absl::PermissionDeniedError(kRevokedText)); }
+absl::Status RevokedCallerError() {
+  return MarkRevoked(absl::PermissionDeniedError("the caller's certificate is revoked"));
+}
 
 grpc::Status ToGrpcStatus(const absl::Status& status) {
   return {static_cast<grpc::StatusCode>(status.code()),
@@ -40,9 +39,8 @@ grpc::Status ToGrpcStatus(const absl::Status& status) {
 
 absl::Status FromGrpcStatus(const grpc::Status& status) {
   absl::Status error(static_cast<absl::StatusCode>(status.error_code()), status.error_message());
-  if (!absl::IsPermissionDenied(error)) return error;
-  const bool is_revoked = status.error_details() == kRevokedDetails ||
-                          absl::StrContains(status.error_message(), kRevokedText);  // 7d5d84a7
+  const bool is_revoked =
+      absl::IsPermissionDenied(error) && status.error_details() == kRevokedDetails;
   return is_revoked ? MarkRevoked(error) : error;
 }
 

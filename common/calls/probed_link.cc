@@ -90,8 +90,7 @@ void ProbedLink::Probe() {
 void ProbedLink::OnProbed(const absl::Status& status, bool was_trusted) {
   MutexLock lock(mu_);
   probing_ = false;
-  // An older peer does not know the method, but it has received the whole probe.
-  if (!status.ok() && !absl::IsUnimplemented(status)) {
+  if (!status.ok()) {
     if (WasNotSent(status)) return;
     held_down_ = held_down_ || !was_trusted;
     return Distrust();

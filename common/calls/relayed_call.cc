@@ -8,10 +8,10 @@
 namespace openefs::calls {
 namespace {
 
-// A busy or older relay must not be taken for a full or older target.
+// A busy relay must not be taken for a full target.
 absl::Status FailureOfRelay(const absl::Status& failure) {
-  const bool is_ambiguous = absl::IsResourceExhausted(failure) || absl::IsUnimplemented(failure);
-  return is_ambiguous ? NotSent(absl::UnavailableError(failure.message())) : failure;
+  if (!absl::IsResourceExhausted(failure)) return failure;
+  return NotSent(absl::UnavailableError(failure.message()));
 }
 
 absl::StatusOr<Message> UnwrapOutcome(absl::StatusOr<Message> wrapped) {

@@ -82,7 +82,6 @@ class MemberJudge final : public Judge {
     if (identity->cluster_id != cluster_id_)
       return absl::UnauthenticatedError("certificate belongs to another cluster");
     if (!revocations_.Contains({identity->role, identity->node_id})) return identity;
-    // Callers of release 7d5d84a7 look for these words.
     return MarkRevoked(absl::UnauthenticatedError(
         absl::StrCat("certificate is revoked (", tls::Describe(*identity), ")")));
   }

@@ -7,7 +7,7 @@
 namespace openefs {
 
 int64_t SickDiskDetector::Median(std::vector<int64_t> latencies_ms) {
-  std::erase(latencies_ms, 0);  // nodes of older releases measure nothing; others report at least 1
+  std::erase(latencies_ms, 0);  // nothing was measured; a measurement is at least 1
   if (latencies_ms.empty()) return kFailedDiskMs;
   const auto middle = latencies_ms.begin() + std::ssize(latencies_ms) / 2;
   std::nth_element(latencies_ms.begin(), middle, latencies_ms.end());

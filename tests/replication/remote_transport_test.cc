@@ -88,16 +88,12 @@ std::vector<std::string> Megabytes(int from, int to) {
   return values;
 }
 
-TEST_CASE(
-    "entries travel beside their batch, but only to a session that has said it takes them so") {
-  const bool takes_payloads = GENERATE(false, true);
-  const uint64_t to_session = GENERATE(7, 8);
+TEST_CASE("entries travel beside their batch") {
   std::promise<calls::Message> got;
   const auto peer = calls::MakeServer();
-  peer->Register(calls::Method::kPeerHello, [=](calls::Message, calls::ReplyCallback reply) {
+  peer->Register(calls::Method::kPeerHello, [](calls::Message, calls::ReplyCallback reply) {
     pb::PeerWelcome welcome;
     welcome.mutable_hello()->set_session(7);
-    welcome.set_takes_payloads(takes_payloads);
     reply(calls::Message{welcome.SerializeAsString(), {}});
   });
   peer->Register(calls::Method::kRaftMessages, [&](calls::Message message, calls::ReplyCallback) {
@@ -113,15 +109,14 @@ TEST_CASE(
     return welcomed->get_future().get();
   }));
   pb::RaftMessageBatch batch;
-  batch.set_to_session(to_session);
+  batch.set_to_session(7);
   batch.set_disk_latency_ms(42);
   batch.set_disk_sick(true);
   batch.add_messages()->add_entries()->set_data("a small write");
   transport->Send(2, batch);
   const calls::Message message = got.get_future().get();
-  const bool is_beside = takes_payloads && to_session == 7;
-  CHECK((message.header.find("a small write") == std::string::npos) == is_beside);
-  CHECK(message.payload.empty() == !is_beside);
+  CHECK(message.header.find("a small write") == std::string::npos);
+  CHECK_FALSE(message.payload.empty());
   pb::RaftMessageBatch arrived;
   REQUIRE(arrived.ParseFromString(message.header));
   arrived.clear_messages();

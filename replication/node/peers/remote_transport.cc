@@ -47,26 +47,6 @@ calls::PayloadFields EntriesIn(pb::RaftMessageBatch* batch) {
   return fields;
 }
 
-// The sessions of peers that take the data of entries beside a batch. An earlier build would take
-// such entries for empty ones. Any thread.
-class PayloadSessions {
- public:
-  void Note(NodeId peer, const pb::PeerWelcome& welcome) {
-    if (!welcome.takes_payloads() || !welcome.has_hello()) return;
-    MutexLock lock(mu_);
-    sessions_[peer] = welcome.hello().session();
-  }
-  bool Contains(NodeId peer, uint64_t session) const {
-    MutexLock lock(mu_);
-    const auto found = sessions_.find(peer);
-    return found != sessions_.end() && found->second == session;
-  }
-
- private:
-  mutable Mutex mu_;
-  std::map<NodeId, uint64_t> sessions_ ABSL_GUARDED_BY(mu_);
-};
-
 // What the two ends of a stream do with a message. Shared with handlers, which may outlive the
 // transport.
 class Delivery {
@@ -93,7 +73,7 @@ class Delivery {
     if (status.ok() && !receiver_.hello) status = NotRunning();
     if (!status.ok()) return reply(status);
     receiver_.hello(std::move(hello), [reply = std::move(reply)](pb::PeerWelcome welcome) mutable {
-      welcome.set_takes_payloads(true);
+      welcome.set_takes_payloads(true);  // release 0.3.0 checks it
       reply(calls::Message{welcome.SerializeAsString(), {}});
     });
   }
@@ -190,23 +170,18 @@ class RemoteTransport final : public Transport {
     for (pb::RaftMessage& message : messages) {
       const size_t more = message.ByteSizeLong();
       if (bytes + more > kMaxBatchBytes && part.messages_size() > 0) {
-        SendPart(to, *link, std::exchange(part, batch));
+        SendPart(*link, std::exchange(part, batch));
         bytes = 0;
       }
       bytes += more;
       *part.add_messages() = std::move(message);
     }
-    SendPart(to, *link, std::move(part));
+    SendPart(*link, std::move(part));
   }
 
   void Hello(NodeId to, pb::PeerHello hello, HelloCallback done) override {
-    auto on_welcome = [to, sessions = payload_sessions_,
-                       done = std::move(done)](absl::StatusOr<pb::PeerWelcome> welcome) mutable {
-      if (welcome.ok()) sessions->Note(to, *welcome);
-      done(std::move(welcome));
-    };
     Call<pb::PeerWelcome>(to, links_->ForHello(to), calls::Method::kPeerHello,
-                          {hello.SerializeAsString(), {}}, kHelloTimeoutMs, std::move(on_welcome));
+                          {hello.SerializeAsString(), {}}, kHelloTimeoutMs, std::move(done));
   }
 
   void Snapshot(NodeId to, pb::SnapshotRequest request, BufferList bytes,
@@ -239,16 +214,13 @@ class RemoteTransport final : public Transport {
                  done(absl::InternalError("the answer is malformed"));
                });
   }
-  void SendPart(NodeId to, calls::Caller& link, pb::RaftMessageBatch part) const {
+  static void SendPart(calls::Caller& link, pb::RaftMessageBatch part) {
     calls::Message message;
-    if (payload_sessions_->Contains(to, part.to_session())) {
-      message.payload = calls::TakePayload(EntriesIn(&part));
-    }
+    message.payload = calls::TakePayload(EntriesIn(&part));
     message.header = part.SerializeAsString();
     link.Send(calls::Method::kRaftMessages, std::move(message));
   }
 
-  const std::shared_ptr<PayloadSessions> payload_sessions_ = std::make_shared<PayloadSessions>();
   const std::shared_ptr<Delivery> delivery_ = std::make_shared<Delivery>();
   const std::shared_ptr<Links> links_;
 };

@@ -181,7 +181,6 @@ absl::Status SnapshotSender::Attempt(const SnapshotJob& job, const pb::SnapshotM
   return ended.status();
 }
 
-// An older release refuses LIST, so it never takes a page for the whole manifest.
 absl::StatusOr<pb::SnapshotReply> SnapshotSender::SendManifest(const Transfer& transfer) {
   const auto& files = transfer.manifest->files();
   const int page_files = std::clamp(options_.snapshot_page_files, 1, kMaxPageFiles);

@@ -59,8 +59,6 @@ TEST_CASE("a link that loses no connection is not probed") {
 
 TEST_CASE("a link to a peer that restarts is usable after one probe") {
   FaultyPath path;
-  SECTION("of this release") {}
-  SECTION("of an older release") { path.outcome = absl::UnimplementedError("no method 32"); }
   path.connects = false;
   path.Run(kLinkFaultAfterMs - 500);
   CHECK_FALSE(path.link.Fault().has_value());

@@ -368,11 +368,10 @@ TEST_CASE("files that do not fit together are refused in one line that names one
   refused({"/nowhere", files.key, files.authority}, "/nowhere", "");
 }
 
-TEST_CASE(
-    "a caller learns that it is revoked from the details, or from an earlier release's text") {
+TEST_CASE("a caller learns that it is revoked from the details, and not from the text") {
   const auto [refusal, is_revoked] = GENERATE(table<absl::Status, bool>(
       {{MarkRevoked(absl::PermissionDeniedError("other words")), true},
-       {absl::PermissionDeniedError("the caller's certificate is revoked (frontend 1)"), true},
+       {absl::PermissionDeniedError("the caller's certificate is revoked (frontend 1)"), false},
        {absl::PermissionDeniedError("frontend 1 in az-revoked was removed from the cluster"),
         false}}));
   const std::unique_ptr<Server> server = MakeServer(nullptr);

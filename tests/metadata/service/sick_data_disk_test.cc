@@ -59,7 +59,7 @@ TEST_CASE("slow data disks stay up where going around them gains nothing") {
   SixDataNodes cluster;
   SECTION("a hiccup") { cluster.Run(3, {3'000, 5, 5, 5, 5, 5}); }
   SECTION("slow everywhere") { cluster.Run(60, {2'000, 5'000, 900, 3'000, 1'500, 2'500}); }
-  SECTION("peers of an older release") { cluster.Run(60, {2'000, 0, 0, 0, 0, 0}); }
+  SECTION("peers that measure nothing") { cluster.Run(60, {2'000, 0, 0, 0, 0, 0}); }
   SECTION("hung everywhere") { cluster.Run(60, std::vector<int64_t>(6, 100'000)); }
   SECTION("too many to do without") {
     cluster.Run(60, {2'000, 5, 2'000, 5, 2'000, 5});
