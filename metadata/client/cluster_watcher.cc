@@ -126,9 +126,7 @@ void ClusterWatcher::Take(std::unique_ptr<pb::SegmentResponse> reply) {
   on_change_(latest);
 }
 
-// 0: a metadata node of an earlier version tells none.
 void ClusterWatcher::TakeTime(int64_t time_ms) const {
-  if (time_ms == 0) return;
   static metrics::Gauge& ahead = metrics::GetGauge(
       "openefs_clock_ahead_ms", "Offset of this host's clock from cluster time; positive if ahead");
   ahead.Set(SystemClock::Get()->WallMs() - time_ms);

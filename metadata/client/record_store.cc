@@ -47,10 +47,7 @@ absl::StatusOr<pb::OperationResult> RecordStore::Run(pb::Operation operation) {
                         {.signal = signal_, .accepted = pb::FS_NOT_SAME});
   if (result.ok()) return result;
   return ExplainRefusal(result.status(), [](pb::FsError error) {
-    if (error != pb::FS_NOTSUPP)
-      return absl::InternalError(absl::StrCat("refused: ", pb::FsError_Name(error)));
-    return absl::FailedPreconditionError(
-        "the cluster's feature version is too old: run `openefs cluster upgrade`");
+    return absl::InternalError(absl::StrCat("refused: ", pb::FsError_Name(error)));
   });
 }
 

@@ -10,9 +10,6 @@
 namespace openefs::metadata {
 namespace {
 
-// Between two questions to a cluster that has no records yet: until somebody upgrades it.
-constexpr int64_t kNoRecordsPollMs = 5'000;
-
 // Short, because it counts as silence (IsSilentFor) when an outage follows.
 constexpr uint32_t kRecordsWaitMs = 1'500;
 
@@ -22,11 +19,6 @@ constexpr uint32_t kRecordsPerPage = 1'000;  // pages end by bytes, too
 
 // So many changes in one answer mean that there may be more.
 constexpr size_t kManyChanges = 500;
-
-// A metadata node of an earlier version does not even know the question.
-bool HasNoRecords(const absl::Status& status) {
-  return absl::IsFailedPrecondition(status) || absl::IsInvalidArgument(status);
-}
 
 }  // namespace
 
@@ -59,15 +51,8 @@ bool RecordWatcher::IsSilentFor(int64_t ms) const { return clock_->MonotonicMs()
 
 void RecordWatcher::Loop() {
   while (!signal_->Stopped()) {
-    const int64_t asked_ms = clock_->MonotonicMs();
     const absl::StatusOr<bool> more = Follow();
-    if (HasNoRecords(more.status())) {
-      heard_ms_ = asked_ms;
-      complete_ = true;
-      signal_->Sleep(kNoRecordsPollMs);
-    } else if (!more.ok() || !*more) {  // the pause gathers changes
-      signal_->Sleep(kPollMs);
-    }
+    if (!more.ok() || !*more) signal_->Sleep(kPollMs);  // the pause gathers changes
   }
 }
 
@@ -99,7 +84,6 @@ absl::StatusOr<bool> RecordWatcher::Follow() {
   if (*reply == nullptr) return true;
   if ((*reply)->results_size() != 1) return absl::InternalError("no result came back");
   const pb::OperationResult& result = (*reply)->results(0);
-  if (result.error() == pb::FS_NOTSUPP) return absl::FailedPreconditionError("no records yet");
   if (result.error() != pb::FS_OK) return absl::InternalError(pb::FsError_Name(result.error()));
   const int64_t read_ms = std::min(asked_ms + (*reply)->waited_ms(), clock_->MonotonicMs());
   const pb::RecordChangesResult& changes = result.record_changes();

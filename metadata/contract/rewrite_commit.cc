@@ -1,7 +1,5 @@
 #include "metadata/contract/rewrite_commit.h"
 
-#include <algorithm>
-
 #include "metadata/contract/plan_digest.h"
 
 namespace openefs::metadata {
@@ -28,9 +26,6 @@ void FillMergeCommit(const pb::MergesResult::Merge& item, const pb::NewBlob* blo
   if (blob == nullptr) return;
   *commit->mutable_blob() = *blob;
   *commit->mutable_extent_ends() = item.extent_ends();
-  // Groups below feature version 28 know only `source`.
-  if (std::ranges::none_of(item.plan().pieces(), &pb::ReadPlanResult::Piece::has_inline_data))
-    *commit->mutable_source() = item.plan();
   commit->set_source_digest(DigestOfPlan(item.plan()));
   commit->set_listed_ms(item.listed_ms());
 }

@@ -14,8 +14,7 @@ using DiskRooms = std::map<NodeId, pb::DiskRoom>;
 // Of a pb::DataNodeStatus.
 template <typename Status>
 pb::DiskRoom RoomOf(const Status& node) {
-  // Release 0.2.0 reports only a larger margin.
-  const uint64_t reserve = node.has_reserve_bytes() ? node.reserve_bytes() : node.kept_bytes();
+  const uint64_t reserve = node.reserve_bytes();
   const auto above_reserve = [&](uint64_t bytes) { return bytes > reserve ? bytes - reserve : 0; };
   pb::DiskRoom room;
   room.set_writable_bytes(node.full() ? 0 : above_reserve(node.free_bytes()));

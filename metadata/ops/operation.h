@@ -32,14 +32,15 @@ inline constexpr uint64_t kRowsOfDenials = 3'200;
 // and is one line of the list in metadata/ops/driver/table.cc. One that only reads is also listed
 // in metadata/contract/mutations.cc. An Apply that returns anything but FS_OK has its changes
 // rolled back by the driver (the few that must keep some, like an expired client's, say so with
-// kKeepsChangesOnError). The driver sets result->error(). An operation that is younger than the
-// first rules says with kSinceRules which version of them it came with.
+// kKeepsChangesOnError). The driver sets result->error(). An operation that release 0.3.0 lacks
+// says with kSinceRules which feature version it came with.
 
 // Runs `operation` and, where it fails, rolls back. Sets result->error().
 void ApplyOperation(OperationContext& context, const pb::Operation& operation,
                     pb::OperationResult* result);
 
-// The first version of the rules (metadata/rules.h) that has it: before, no entry may carry it.
+// Its kSinceRules, or else 0. Below that feature version a leader refuses it, because another
+// replica may not know it.
 uint32_t SinceRules(const pb::Operation& operation);
 // Lower-case snake name, for metrics and logs: "write_commit".
 absl::string_view OperationName(const pb::Operation& operation);

@@ -132,7 +132,7 @@ std::optional<ScatteredRun> FirstUnsharedRun(const Transaction& txn, FileSystemI
   if (!search.only_wasteful) merged = FirstRun(file, plan, begin);
   if (merged.has_value() || file.moving()) return merged;
   std::optional<ScatteredRun> wasteful = FirstWastefulRun(txn, fs, inode, file, plan, begin);
-  if (!search.only_wasteful || !search.bounds_rows) return wasteful;
+  if (!search.only_wasteful) return wasteful;
   // Rewriting only the remains of a blob would make a blob of each gap between small writes.
   const bool frees_blob =
       wasteful.has_value() && InlineBytesOf(wasteful->plan) < BytesOf(wasteful->plan);

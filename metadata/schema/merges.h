@@ -61,9 +61,8 @@ struct ScatteredRun {
 struct RunSearch {
   uint64_t max_rows = 0;        // and a little
   uint64_t until = UINT64_MAX;  // a multiple of kMaxIoBytes
-  bool only_wasteful = false;
-  bool bounds_rows = false;  // a MiB in very many pieces is wasteful too
-  bool drains = false;       // any inline data is worth a blob
+  bool only_wasteful = false;   // a MiB in very many pieces is wasteful too
+  bool drains = false;          // any inline data is worth a blob
   // Gets the rows that are left to relocation, up to kRowsToTrack. Null: sharing is ignored.
   pb::TrackExtents* track = nullptr;
 };

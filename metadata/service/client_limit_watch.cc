@@ -8,7 +8,6 @@
 #include "common/limit_use.h"
 #include "common/log.h"
 #include "common/shards.h"
-#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/range_counts.h"
 #include "metadata/state/client_table.h"
@@ -53,23 +52,10 @@ bool IsLimitedRow(absl::string_view key) {
   return tag == KeyTag::kClientUsage || tag == KeyTag::kClient || tag == KeyTag::kRangeCounts;
 }
 
-// No owner of a real client begins with a zero byte.
-bool HasGuests(const Transaction& state) {
-  const std::string owners = keys::ClientByOwner(std::string(1, '\0'));
-  return state.Scan(owners, PrefixEnd(owners))->Valid();
-}
-
-std::vector<pb::LimitUse> UsesOfWholeGroup(const Transaction& state, GroupId group,
-                                           uint32_t rules) {
+std::vector<pb::LimitUse> UsesOfWholeGroup(const Transaction& state, GroupId group) {
   const std::string scope = absl::StrCat("metadata group ", group);
-  const uint64_t clients = CountClients(state);
-  std::vector<pb::LimitUse> uses = {LimitUseOf("clients", clients, kMaxClients, scope)};
-  if (rules >= kRulesManyGuests) {
-    uses.push_back(LimitUseOf("shadow_clients", CountGuests(state), kMaxGuests, scope));
-  } else if (clients > 0 && HasGuests(state)) {
-    uses.push_back(LimitUseOf("shadow_clients", clients, kMostClientsForGuests, scope));
-  }
-  return uses;
+  return {LimitUseOf("clients", CountClients(state), kMaxClients, scope),
+          LimitUseOf("shadow_clients", CountGuests(state), kMaxGuests, scope)};
 }
 
 }  // namespace
@@ -88,7 +74,7 @@ void ClientLimitWatch::Notice(const Changes& changes) {
 }
 
 // The store is read without the lock, which the applier needs.
-void ClientLimitWatch::Look(const Transaction& state, uint32_t rules, int64_t now_ms) {
+void ClientLimitWatch::Look(const Transaction& state, int64_t now_ms) {
   std::set<std::string> rows;
   {
     MutexLock lock(mu_);
@@ -103,7 +89,7 @@ void ClientLimitWatch::Look(const Transaction& state, uint32_t rules, int64_t no
       if (use.used() > known.used()) known = std::move(use);
     }
   }
-  std::vector<pb::LimitUse> uses = UsesOfWholeGroup(state, group_, rules);
+  std::vector<pb::LimitUse> uses = UsesOfWholeGroup(state, group_);
   for (auto& [name, use] : fullest) {
     absl::StrAppend(use.mutable_scope(), " of metadata group ", group_);
     uses.push_back(std::move(use));

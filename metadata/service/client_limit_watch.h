@@ -24,7 +24,7 @@ class ClientLimitWatch {
   // Sees every change of the group's rows.
   void Notice(const Changes& changes);
   // On the leader. Brings uses() up to date, and logs the limits that are near.
-  void Look(const Transaction& state, uint32_t rules, int64_t now_ms);
+  void Look(const Transaction& state, int64_t now_ms);
 
   // The limits of the group, and of each other limit the fullest use, if that is above a half.
   std::vector<pb::LimitUse> uses() const;

@@ -5,7 +5,6 @@
 #include <utility>
 #include "common/limit_use.h"
 #include "metadata/contract/features.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 namespace {
@@ -53,8 +52,7 @@ pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, 
     entry.told = self;
     // An old build that comes back after an upgrade would fail the NFSv4.2 mounts that it took
     // over, or admit clients that a copy's source refuses.
-    const bool is_outdated =
-        rules >= kRulesMinorTwo && !FindsFileSystems(self.known_rules(), rules);
+    const bool is_outdated = !FindsFileSystems(self.known_rules(), rules);
     if (is_outdated) entry.told.set_holds_addresses(false);
     const bool short_lease = self.holds_addresses() && !entry.left;
     entry.until_ms = now_ms + (short_lease ? kLeaseMs : kForgetMs);

@@ -10,8 +10,6 @@
 #include "common/metrics/metrics.h"
 #include "metadata/contract/client_id.h"
 #include "metadata/contract/mutations.h"
-#include "metadata/contract/replay_slots.h"
-#include "metadata/contract/shard_choice.h"
 #include "metadata/ops/driver/segment.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
@@ -154,44 +152,15 @@ void Group::OnDifference(const StateVerdict& verdict) {
                           " its state differed from that of a majority of the replicas");
 }
 
-// An older replica would not know what to do with an operation that came with newer rules.
-bool Group::TooNew(const pb::SegmentRequest& request) const {
-  const uint32_t rules = machine_.rules();
-  if (IsReplayKey(request.slot()) && rules < kRulesMinorZero) return true;
-  if (IsSharded(request.fs_id()) && rules < kRulesShards) return true;
-  return std::any_of(
-      request.operations().begin(), request.operations().end(),
-      [rules](const pb::Operation& operation) { return SinceRules(operation) > rules; });
-}
-
-// An older replica would keep another fingerprint of the request than a newer one.
-SharedRequest Group::WithoutNews(SharedRequest request) const {
-  if (machine_.rules() >= kRulesDelegations) return request;
-  auto older = std::make_shared<pb::SegmentRequest>(*request);
-  for (pb::Operation& operation : *older->mutable_operations()) {
-    if (!operation.has_open()) continue;
-    operation.mutable_open()->clear_delegate_for_ms();
-    operation.mutable_open()->clear_wants_delegation();
-  }
-  return older;
-}
-
 void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
   if (request->has_leased_read()) return ReadUnderLease(std::move(request), std::move(done));
   if (!leading_.load(std::memory_order_acquire)) return done(NotLeader());
-  if (TooNew(*request)) {
-    // Shard 0 has accepted a mount of NFSv4.2, so the upgrade is on its way to this group.
-    if (ShardNumber(request->fs_id()) != 0 &&
-        std::ranges::any_of(request->operations(), IsOfMinorTwo))
-      return done(absl::UnavailableError("the group has not been upgraded yet"));
-    return done(OneResult(pb::FS_NOTSUPP));
-  }
+  if (NeedsNewerRules(*request, machine_.rules())) return done(OneResult(pb::FS_NOTSUPP));
   if (const std::optional<Topic> topic = PolledTopic(*request)) {
     return LongPoll(*topic, std::move(request), std::move(done));
   }
   if (RepeatsHeldCloses(*request)) return done(OneResult(pb::FS_OK));
   if (IsAboutLeases(*request)) return ExecuteForLeases(std::move(request), bytes, std::move(done));
-  request = WithoutNews(std::move(request));
   if (IsLeaderMemoryCall(*request)) return AnswerFromMemory(std::move(request), std::move(done));
   segments_.fetch_add(1, std::memory_order_relaxed);
   auto observed = [this, client = ClientOfSession(request->slot().session_id()),
@@ -205,8 +174,7 @@ void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
   if (IsJobLeasePoll(*request)) {
     AcquireJobLease(std::move(request), bytes, std::move(observed));
   } else if (SegmentMutates(*request)) {
-    const bool may_be_step = MayStayUnlogged(*request, machine_.rules());
-    if (may_be_step) return BeginStep(std::move(request), bytes, std::move(observed));
+    if (MayStayUnlogged(*request)) return BeginStep(std::move(request), bytes, std::move(observed));
     Mutate(std::move(request), bytes, std::move(observed));
   } else {
     Read(std::move(request), std::move(observed));
@@ -525,7 +493,7 @@ void Group::Tend(size_t sharing) {
   ShowDelegations(*machine_.Snapshot());
   if (unlogged_.IsDue()) LogSteps();
   ExpireOverdue();
-  limit_watch_.Look(Transaction(machine_.Snapshot()), machine_.rules(), NowMs());
+  limit_watch_.Look(Transaction(machine_.Snapshot()), NowMs());
   if (parts_.id != kSystemGroup) return;
   const Transaction txn(machine_.Snapshot());
   usable_space_.Update(txn, NowMs());

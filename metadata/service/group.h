@@ -127,8 +127,6 @@ class Group {
   void OnDifference(const StateVerdict& verdict);
   absl::Status OnCleared();
 
-  bool TooNew(const pb::SegmentRequest& request) const;
-  SharedRequest WithoutNews(SharedRequest request) const;
   void ShowDelegations(const KvSnapshot& state) const;
   void NoteVoters();
   void CompareStates();

@@ -147,8 +147,7 @@ void Group::ResumeOnWorker(std::unique_ptr<PendingStep> step) {
 
 // An early answer stays with the step, and is given outside the lock of the steps.
 UnloggedRows::Held Group::AnswerWhenHeld(PendingStep& step) {
-  if (step.under_lease && step.environment.rules >= kRulesEarlyAnswers &&
-      MayAnswerEarly(*step.request, *step.response)) {
+  if (step.under_lease && MayAnswerEarly(*step.request, *step.response)) {
     CountEarlyAnswer();
     const UnloggedRows::StepId id = step.attempt->id();
     AddReceipt(parts_.id, id, *step.request, step.response.get());

@@ -19,8 +19,7 @@ uint64_t StoredCount(const Transaction& txn, const std::string& key) {
 
 }  // namespace
 
-std::vector<pb::LimitUse> LimitsOfGroup(std::unique_ptr<KvSnapshot> state, GroupId group,
-                                        [[maybe_unused]] uint32_t rules) {
+std::vector<pb::LimitUse> LimitsOfGroup(std::unique_ptr<KvSnapshot> state, GroupId group) {
   const Transaction txn(std::move(state));
   if (group != kSystemGroup) return {};
   return {LimitUseOf("data_nodes", AllNodes(txn).size(), kMaxDataNodes),

@@ -12,7 +12,6 @@
 namespace openefs::metadata {
 
 // It runs for every status call, so it reads few rows.
-std::vector<pb::LimitUse> LimitsOfGroup(std::unique_ptr<KvSnapshot> state, GroupId group,
-                                        uint32_t rules);
+std::vector<pb::LimitUse> LimitsOfGroup(std::unique_ptr<KvSnapshot> state, GroupId group);
 
 }  // namespace openefs::metadata

@@ -126,7 +126,6 @@ void LinkMonitor::FollowMembers(const MetadataStatus& status) {
   zones_ = std::move(zones);
 }
 
-// An older node does not know the method, and so reports nothing.
 void LinkMonitor::Exchange() {
   const calls::Message report = OwnReport();
   for (const auto& [id, peer] : peers_) {

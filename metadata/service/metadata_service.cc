@@ -175,8 +175,7 @@ class Service final : public MetadataService {
     for (const auto* entry : groups_.AllHere()) {
       Group& group = *entry->group;
       if (!group.leads()) continue;
-      const std::vector<pb::LimitUse> uses =
-          LimitsOfGroup(group.Snapshot(), entry->id, group.Machine().rules);
+      const std::vector<pb::LimitUse> uses = LimitsOfGroup(group.Snapshot(), entry->id);
       limits.insert(limits.end(), uses.begin(), uses.end());
       for (pb::LimitUse& use : group.ClientLimits()) limits.push_back(std::move(use));
     }

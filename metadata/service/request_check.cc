@@ -79,6 +79,12 @@ bool LooksAtLapsed(const pb::Operation& operation) {
 
 }  // namespace
 
+bool NeedsNewerRules(const pb::SegmentRequest& request, uint32_t rules) {
+  return std::ranges::any_of(request.operations(), [rules](const pb::Operation& operation) {
+    return SinceRules(operation) > rules;
+  });
+}
+
 bool MindsLapsed(const pb::SegmentRequest& request) {
   return std::any_of(request.operations().begin(), request.operations().end(), LooksAtLapsed);
 }
@@ -108,10 +114,8 @@ bool MayBeShortRead(const pb::SegmentRequest& request) {
   });
 }
 
-bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules) {
-  if (IsReplayKey(request.slot()) && !IsCounted(request)) return false;
-  const uint32_t since = IsReplayKey(request.slot()) ? kRulesUnloggedMinorZero : kRulesUnlogged;
-  if (!request.has_slot() || rules < since) return false;
+bool MayStayUnlogged(const pb::SegmentRequest& request) {
+  if (!request.has_slot() || (IsReplayKey(request.slot()) && !IsCounted(request))) return false;
   uint64_t bytes = 0;
   bool has_read = false;
   for (const pb::Operation& operation : request.operations()) {

@@ -14,6 +14,9 @@ inline constexpr size_t kMaxSegmentBytes = size_t{2} << 20;
 // INVALID_ARGUMENT in one line, or OK. `bytes` is the request's size.
 absl::Status CheckRequest(const pb::SegmentRequest& request, size_t bytes);
 
+// Whether one of its operations came with a later feature version than `rules`.
+bool NeedsNewerRules(const pb::SegmentRequest& request, uint32_t rules);
+
 // RENEW_LEASES and DATA_NODE_HEARTBEAT are answered from the leader's memory and travel alone.
 bool IsLeaderMemoryCall(const pb::SegmentRequest& request);
 
@@ -34,7 +37,7 @@ bool MayBeShortRead(const pb::SegmentRequest& request);
 
 // Whether the segment may turn out to change nothing but opens and slots: the leader then tries it
 // without the log (unlogged_rows.h).
-bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules);
+bool MayStayUnlogged(const pb::SegmentRequest& request);
 
 // Background work, and what is about clients and sessions, has file system 0.
 Requester RequesterOf(const pb::SegmentRequest& request);

@@ -180,27 +180,18 @@ TEMPLATE_LIST_TEST_CASE("a replica has its group's rules from its store or a sna
   CHECK(installed.machine.rules() == kRulesFirst);
 }
 
-TEST_CASE("an operation that came later says with which rules") {
-  // All that there was, or was about to be, when the first build with versions was made.
-  // clang-format off
-  const std::set<std::string> first = {
-      "set_attr", "create", "remove", "rename", "link", "write_commit", "refuse_write", "open",
-      "open_downgrade", "close", "lock", "unlock", "free_stateid", "exchange_id", "create_session",
-      "destroy_session", "destroy_client_id", "reclaim_complete", "expire_client",
-      "create_file_system", "register_data_node", "set_node_status", "define_placement_group",
-      "format_cluster", "format_file_system", "begin_moves", "advance_moves", "drain_data_node",
-      "finish_collect", "finish_repair", "purge_orphans", "acquire_job_lease",
-      "fence_placement_groups", "queue_repairs", "commit_merge", "raise_rules"};
-  // clang-format on
+TEST_CASE("an operation that came after release 0.3.0 says with which rules") {
+  constexpr int kMutationsOfThatRelease = 99;
+  int mutations_without_rules = 0;
   const auto* kinds = pb::Operation::descriptor()->FindOneofByName("kind");
   for (int i = 0; i < kinds->field_count(); ++i) {
     pb::Operation operation;
     operation.GetReflection()->MutableMessage(&operation, kinds->field(i));
-    if (!IsMutating(operation)) continue;
     INFO(kinds->field(i)->name());
-    CHECK((SinceRules(operation) > kRulesFirst || first.contains(kinds->field(i)->name())));
+    mutations_without_rules += IsMutating(operation) && SinceRules(operation) == 0 ? 1 : 0;
     CHECK(SinceRules(operation) <= kNewestRules);
   }
+  CHECK(mutations_without_rules == kMutationsOfThatRelease);
 }
 
 }  // namespace

@@ -71,7 +71,10 @@ void Compare(GroupId group, const Rows& has, const Rows& wanted) {
 }
 
 bool IsOfMigration(const pb::SegmentRequest& request) {
-  return metadata::SinceRules(request.operations(0)) == metadata::kRulesMigration;
+  const pb::Operation& first = request.operations(0);
+  return first.has_begin_migration() || first.has_advance_migration() ||
+         first.has_set_residence() || first.has_send_rows() || first.has_take_rows() ||
+         first.has_drop_rows();
 }
 
 // Those that leave a trace in a file system's rows.

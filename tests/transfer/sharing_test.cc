@@ -193,28 +193,6 @@ TEST_CASE("sharing: small writes into clones copy nothing, and leave the metadat
   CHECK(fs.Measure().inline_bytes == 0);
 }
 
-TEST_CASE("sharing: a job of release 7d5d84a7 cannot commit a pack as one run") {
-  constexpr int64_t kUntilQuietMs = 180'000;
-  TendedVolume fs;
-  MakeClones(fs, 1);
-  for (uint64_t page = 0; page < kBlobPages; page += 16) fs.Write("/1", page, 1);
-  fs.world.names.AdvanceMs(kUntilQuietMs);
-  fs.world.blobs.now_ms += kUntilQuietMs;
-  const pb::MergesResult listed = fs.world.names.Run({ParseOperation("list_merges {}")}).merges();
-  REQUIRE(listed.merges_size() == 1);
-  pb::MergesResult::Merge pack = listed.merges(0);
-  REQUIRE(pack.extent_ends_size() == 16);
-  pack.clear_extent_ends();  // unknown to that release
-  std::string bytes;
-  for (const auto& piece : pack.plan().pieces()) bytes += piece.inline_data();
-  pb::NewBlob blob;
-  blob.set_length(static_cast<uint32_t>(bytes.size()));
-  *blob.mutable_id() = ToProto(fs.world.blobs.Store(bytes, fs.volume.context.home.key));
-  const pb::Operation commit = metadata::CommitOfRewrite(pack, &blob, /*old_data=*/false);
-  CHECK_FALSE(fs.world.names.Run({commit}).write().has_kept_blob());
-  CHECK(fs.CheckedOverhead() == 1);
-}
-
 TEST_CASE("sharing: holes free their space once no clone and no snapshot has the bytes") {
   TendedVolume fs;
   MakeClones(fs, 2);

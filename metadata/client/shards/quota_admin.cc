@@ -28,8 +28,6 @@ absl::Status StatusOfQuotaError(pb::FsError error) {
       return absl::AbortedError("the quota has changed");
     case pb::FS_DELAY:
       return absl::UnavailableError("a snapshot is being taken or restored");
-    case pb::FS_NOTSUPP:
-      return absl::UnimplementedError("Quotas need `openefs cluster upgrade`.");
     case pb::FS_ROFS:
       return absl::FailedPreconditionError("A replica has the quotas of its source.");
     case pb::FS_RESOURCE:
@@ -103,9 +101,6 @@ QuotaAdmin::Results QuotaAdmin::Run(std::vector<pb::SegmentRequest> segments,
     auto answer = answers->Take(kQuotaTimeoutMs);
     if (!answer) return absl::UnavailableError("the metadata service does not answer");
     const auto& [place, response] = *answer;
-    // A node of an earlier release does not know the operation.
-    if (absl::IsInvalidArgument(response.status()))
-      return WithRefusal(StatusOfQuotaError(pb::FS_NOTSUPP), pb::FS_NOTSUPP);
     if (!response.ok()) return response.status();
     if ((*response)->results().empty()) return absl::InternalError("the reply has no result");
     results[place] = std::move(*(*response)->mutable_results()->rbegin());

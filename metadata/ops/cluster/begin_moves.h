@@ -4,7 +4,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -12,7 +11,6 @@ struct BeginMovesOp {
   using Request = pb::BeginMoves;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = true;
-  static constexpr uint32_t kSinceRules = kRulesMovingPlaces;
   static constexpr uint64_t kMaxRows = 4 * 256 + kFewRows;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

@@ -4,7 +4,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -14,7 +13,6 @@ struct ChangeRecordsOp {
   using Request = pb::ChangeRecords;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = true;
-  static constexpr uint32_t kSinceRules = kRulesRecords;
   static constexpr uint64_t kMaxRows = 10 * kMaxRecordChanges;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -11,7 +10,6 @@ struct CreateShardsOp {
   using Request = pb::CreateShards;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = true;
-  static constexpr uint32_t kSinceRules = kRulesShards;
   static constexpr uint64_t kMaxRows = kMostRows;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

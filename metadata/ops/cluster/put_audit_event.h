@@ -2,7 +2,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 #include "metadata/state/audit_table.h"
 
 namespace openefs::metadata {
@@ -11,7 +10,6 @@ struct PutAuditEventOp {
   using Request = pb::PutAuditEvent;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = true;
-  static constexpr uint32_t kSinceRules = kRulesAuditLog;
   static constexpr uint64_t kMaxRows = kFewRows;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

@@ -4,7 +4,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -12,7 +11,6 @@ struct PutMetadataGroupOp {
   using Request = pb::PutMetadataGroup;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = true;
-  static constexpr uint32_t kSinceRules = kRulesPlacedGroups;
   static constexpr uint64_t kMaxRows = kFewRows;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

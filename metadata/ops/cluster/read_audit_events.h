@@ -2,7 +2,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 #include "metadata/state/audit_table.h"
 
 namespace openefs::metadata {
@@ -11,7 +10,6 @@ struct ReadAuditEventsOp {
   using Request = pb::ReadAuditEvents;
   static constexpr bool kMutating = false;
   static constexpr bool kInSystemGroup = true;
-  static constexpr uint32_t kSinceRules = kRulesAuditLog;
   static constexpr uint64_t kMaxRows = 3 * kAuditPageEvents + kFewRows;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -11,7 +10,6 @@ struct RemoveFileSystemOp {
   using Request = pb::RemoveFileSystem;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = true;
-  static constexpr uint32_t kSinceRules = kRulesRecords;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

@@ -43,7 +43,6 @@
 #include "metadata/ops/io/seek.h"
 #include "metadata/ops/io/write_commit.h"
 #include "metadata/ops/leases/change_leases.h"
-#include "metadata/ops/leases/check_open.h"
 #include "metadata/ops/leases/expire_leases.h"
 #include "metadata/ops/leases/watch_leases.h"
 #include "metadata/ops/maintenance/apply_lifecycle.h"
@@ -189,7 +188,6 @@ using AllOperations = OperationList<
     ChangeRecordsOp,
     CheckBlobsOp,
     CheckClientOp,
-    CheckOpenOp,
     CloneRangeOp,
     CloseOp,
     CommitMergeOp,
@@ -362,7 +360,7 @@ constexpr bool InEveryGroup() {
 template <MetadataOperation Op>
 constexpr uint32_t SinceRulesOf() {
   if constexpr (requires { Op::kSinceRules; }) return Op::kSinceRules;
-  return kRulesFirst;
+  return 0;
 }
 
 template <MetadataOperation Op>
@@ -408,7 +406,7 @@ const OperationRow* FindOperation(const pb::Operation& operation) {
 
 uint32_t SinceRules(const pb::Operation& operation) {
   const OperationRow* row = FindOperation(operation);
-  return row == nullptr ? kRulesFirst : row->since_rules;
+  return row == nullptr ? 0 : row->since_rules;
 }
 
 absl::string_view OperationName(const pb::Operation& operation) {

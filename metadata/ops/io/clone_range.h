@@ -5,7 +5,6 @@
 
 #include "metadata/ops/io/file_data.h"
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -14,7 +13,6 @@ struct CloneRangeOp {
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = false;
   static constexpr bool kKeepsChangesOnError = true;  // its progress, or that it was abandoned
-  static constexpr uint32_t kSinceRules = kRulesMinorTwo;
   static constexpr uint64_t kMaxRows = kRowsToChangeData + kRowsOfDenials;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

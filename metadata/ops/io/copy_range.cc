@@ -4,6 +4,7 @@
 
 #include "common/limits.h"
 #include "metadata/ops/io/sharing.h"
+#include "metadata/rules.h"
 
 namespace openefs::metadata {
 

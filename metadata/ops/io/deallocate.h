@@ -4,7 +4,6 @@
 
 #include "metadata/ops/io/file_data.h"
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -12,7 +11,6 @@ struct DeallocateOp {
   using Request = pb::Deallocate;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = false;
-  static constexpr uint32_t kSinceRules = kRulesMinorTwo;
   static constexpr uint64_t kMaxRows = kRowsToChangeData;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

@@ -4,6 +4,7 @@
 
 #include "common/limits.h"
 #include "metadata/ops/io/file_data.h"
+#include "metadata/rules.h"
 
 namespace openefs::metadata {
 namespace {

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 #include "metadata/schema/extents.h"
 
 namespace openefs::metadata {
@@ -12,7 +11,6 @@ struct SeekOp {
   using Request = pb::Seek;
   static constexpr bool kMutating = false;
   static constexpr bool kInSystemGroup = false;
-  static constexpr uint32_t kSinceRules = kRulesMinorTwo;
   static constexpr uint64_t kMaxRows = kMaxExtentsPerRead + kRowsOfDenials + kFewRows;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

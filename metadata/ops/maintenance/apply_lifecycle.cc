@@ -1,5 +1,6 @@
 #include "metadata/ops/maintenance/apply_lifecycle.h"
 
+#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
 #include "metadata/state/inode.h"

@@ -5,7 +5,6 @@
 
 #include "common/limits.h"
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -13,7 +12,6 @@ struct ApplyLifecycleOp {
   using Request = pb::ApplyLifecycle;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = false;
-  static constexpr uint32_t kSinceRules = kRulesMetering;
   static constexpr uint64_t kMaxRows = 16 * kMaxLifecycleFiles;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

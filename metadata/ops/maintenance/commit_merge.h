@@ -6,7 +6,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -15,7 +14,6 @@ struct CommitMergeOp {
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = false;
   static constexpr uint64_t kMaxRows = kRowsToFree + kFewRows;
-  static constexpr uint32_t kSinceRules = kRulesMerges;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

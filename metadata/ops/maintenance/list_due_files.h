@@ -4,7 +4,6 @@
 
 #include "common/limits.h"
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -12,7 +11,6 @@ struct ListDueFilesOp {
   using Request = pb::ListDueFiles;
   static constexpr bool kMutating = false;
   static constexpr bool kInSystemGroup = false;
-  static constexpr uint32_t kSinceRules = kRulesMetering;
   static constexpr uint64_t kMaxRows = 2 * kMaxLifecycleFiles + kFewRows;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

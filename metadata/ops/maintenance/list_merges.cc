@@ -5,121 +5,133 @@
 #include <string>
 #include <utility>
 
+#include "metadata/contract/plan_bytes.h"
 #include "metadata/ops/maintenance/background.h"
-#include "metadata/ops/maintenance/list_merge_share.h"
 #include "metadata/ops/maintenance/merge_list.h"
-#include "metadata/rules.h"
+#include "metadata/ops/maintenance/work_share.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/merges.h"
 #include "metadata/schema/snapshots.h"
+#include "metadata/state/budget.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/residence.h"
 
 namespace openefs::metadata {
 namespace {
 
-constexpr size_t kIdBytes = 8 + 8;     // file system, inode
-constexpr size_t kOffsetBytes = 8;     // behind a key: where to go on in that file
-constexpr uint64_t kMaxRows = 16'384;  // in one list
-constexpr uint32_t kMostMerges = 64;
-constexpr uint64_t kMostBytes = 4 << 20;  // of all runs but the last: they may be inline data
+constexpr size_t kIdBytes = 8 + 8;  // file system, inode
 
-// Where a list begins: behind a key, or at an offset of its file.
-struct Place {
-  std::string key;
-  uint64_t offset = 0;  // 0: behind the file
-};
-
-std::optional<Place> ParsePlace(const std::string& after) {
-  if (after.empty()) return Place{keys::Prefix(keys::kClusterWide, KeyTag::kMergeQueue), 0};
-  if (IsQueueKey(after, KeyTag::kMergeQueue, kIdBytes)) return Place{after + '\0', 0};
-  if (!IsQueueKey(after, KeyTag::kMergeQueue, kIdBytes + kOffsetBytes)) return std::nullopt;
-  const size_t key_bytes = after.size() - kOffsetBytes;
-  return Place{after.substr(0, key_bytes), DecodeU64(after.substr(key_bytes))};
-}
+// Of one list. Inline data travels in the reply.
+constexpr int kMostListedMerges = 256;
+constexpr uint64_t kMostListedInlineBytes = 4 << 20;
 
 class Lister {
  public:
-  Lister(const OperationContext& context, uint32_t limit, pb::MergesResult* result)
+  Lister(const OperationContext& context, const pb::ListMerges& request, pb::MergesResult* result)
       : context_(context),
         now_ms_(context.environment.WallMs()),
-        limit_(limit == 0 ? kMostMerges : std::min(limit, kMostMerges)),
+        request_(request),
+        share_(request.share()),
         result_(*result),
-        list_(context, kMaxRows, result) {}
+        list_(context, kPauseRows, result) {}
 
-  void Run(const Place& place) {
-    auto it = ScanServed(context_, KeyTag::kMergeQueue, place.key);
+  void Run(const std::string& begin) {
+    result_.set_divided(true);
+    std::string last;
+    auto it = ScanServed(context_, KeyTag::kMergeQueue, begin);
     for (; it->Valid() && HasRoom(); it->Next()) {
-      const QueuedMerge queued = list_.Load(it->Key(), it->Value());
-      const bool inside = queued.key == place.key && place.offset > 0;
-      const bool answered = Look(queued, inside ? place.offset : queued.record.next_offset());
-      if (list_.MayRead() && list_.MayTrack()) continue;
-      if (!answered) result_.add_merges()->set_key(queued.key);
-      return;
+      last = std::string(it->Key());
+      Look(list_.Load(last, it->Value()));
     }
+    // An empty list means the end of the queue, and any other goes on behind its last key.
+    const bool needs_key = result_.merges().empty() ? it->Valid() || result_.has_scan()
+                                                    : result_.merges().rbegin()->key() != last;
+    if (needs_key) result_.add_merges()->set_key(last);
   }
 
  private:
   bool HasRoom() const {
-    return static_cast<uint32_t>(result_.merges_size()) < limit_ && bytes_ < kMostBytes &&
-           list_.MayTrack();
+    return result_.merges_size() < kMostListedMerges && bytes_ < share_.max_bytes() &&
+           inline_bytes_ < kMostListedInlineBytes && list_.MayTrack() && list_.MayRead();
   }
 
-  // False: it is too early, and there is no answer.
-  bool Look(const QueuedMerge& queued, uint64_t from) {
+  // Unset: the file is not due, or belongs to another node.
+  std::optional<pb::MergeScan> ScanOf(const QueuedMerge& queued) const {
     const auto& [key, record, inode] = queued;
-    if (!IsMergeDue(record, inode.record, now_ms_, context_.environment.rules)) return false;
-    if (!inode.record.moving() && IsPinned(context_.txn, inode.fs)) return false;
-    const bool is_back = IsBackInStandard(inode.record);
-    if (is_back) from = UINT64_MAX;
-    if (is_back || !AddRun(queued, &from)) {
-      if (from == UINT64_MAX && WaitsForPurge(inode.record)) return false;
-      list_.Add(from == UINT64_MAX ? key : key + EncodeU64(from), inode, from)
-          ->set_whole_pass(record.next_offset() == 0);
-      return true;
-    }
-    // All of a file that moves is written anew, so one run in a pass would take too long.
-    while (inode.record.moving() && HasRoom() && AddRun(queued, &from)) {
-    }
-    return true;
+    const pb::InodeRecord& file = inode.record;
+    if (!file.moving() && IsPinned(context_.txn, inode.fs)) return std::nullopt;
+    const bool busy = IsBusy(file, now_ms_);
+    const auto begun = std::ranges::find(request_.scans(), key, &pb::MergeScan::key);
+    if (begun != request_.scans().end() && begun->busy() == busy) return *begun;
+    const bool drains = !file.moving() && record.unmerged_bytes() >= BacklogToDrain(file);
+    if (!drains && !IsMergeDue(record, file, now_ms_, context_.environment.rules))
+      return std::nullopt;
+    const bool is_owner = share_.Has(inode.id, 0);
+    if (busy && !is_owner) return std::nullopt;
+    pb::MergeScan scan;
+    scan.set_key(key);
+    scan.set_busy(busy);
+    if (drains) scan.set_drained_bytes(record.unmerged_bytes());
+    if (is_owner && !busy) scan.set_clean_generation(file.data_generation());
+    return scan;
   }
 
-  // False: there is none up to where `from` stands now.
-  bool AddRun(const QueuedMerge& queued, uint64_t* from) {
-    const RunSearch search = {.only_wasteful = IsBusy(queued.inode.record, now_ms_)};
-    std::optional<ScatteredRun> run = list_.FindRun(queued.inode, search, from);
-    if (!run.has_value()) return false;
-    bytes_ += *from - run->offset;
-    pb::MergesResult::Merge* merge = list_.AddRun(queued, *std::move(run));
-    // Only its digest admits a pack. A job of release 7d5d84a7, whose lease may outlast the
-    // upgrade, would commit it as adjacent bytes.
-    if (!merge->extent_ends().empty()) merge->clear_data_generation();
-    return true;
+  void Look(const QueuedMerge& queued) {
+    const Inode& inode = queued.inode;
+    std::optional<pb::MergeScan> scan = ScanOf(queued);
+    if (!scan.has_value()) return;
+    if (IsBackInStandard(inode.record)) scan->set_offset(UINT64_MAX);
+    while (scan->offset() < inode.record.size() && HasRoom()) Advance(queued, &*scan);
+    if (scan->offset() < inode.record.size()) {
+      *result_.mutable_scan() = *std::move(scan);
+    } else if (scan->busy() || (scan->has_clean_generation() && !WaitsForPurge(inode.record))) {
+      pb::MergesResult::Merge* end = list_.Add(queued.key, inode, UINT64_MAX);
+      end->set_data_generation(scan->clean_generation());
+      end->set_whole_pass(true);
+      end->set_drained_bytes(scan->drained_bytes());
+    }
+  }
+
+  // Moves the scan behind the next run, or to the end of a stripe.
+  void Advance(const QueuedMerge& queued, pb::MergeScan* scan) {
+    const Inode& inode = queued.inode;
+    uint64_t from = scan->offset();
+    const bool is_own = scan->busy() || share_.Has(inode.id, from);
+    if (!is_own && !scan->has_clean_generation())
+      return scan->set_offset(share_.Next(inode.id, from));
+    const RunSearch search = {.until = WorkShare::EndOfStripe(from),
+                              .only_wasteful = scan->busy(),
+                              .drains = scan->drained_bytes() > 0};
+    std::optional<ScatteredRun> run = list_.FindRun(inode, search, &from);
+    scan->set_offset(from);
+    if (!run.has_value()) return;
+    scan->clear_clean_generation();
+    if (!is_own) return;
+    bytes_ += BytesOf(run->plan);
+    inline_bytes_ += InlineBytesOf(run->plan);
+    list_.AddRun(queued, *std::move(run));
   }
 
   const OperationContext& context_;
   const uint64_t now_ms_;
-  const uint32_t limit_;
+  const pb::ListMerges& request_;
+  const WorkShare share_;
   pb::MergesResult& result_;
   MergeList list_;
   uint64_t bytes_ = 0;
+  uint64_t inline_bytes_ = 0;
 };
 
 }  // namespace
 
 pb::FsError ListMergesOp::Apply(OperationContext& context, const Request& request,
                                 pb::OperationResult* result) {
-  const std::optional<Place> place = ParsePlace(request.after());
-  if (!place.has_value()) return pb::FS_INVAL;
-  if (WorkShare(context.environment, request.share()).divided()) {
-    ListMergeShare(context, request, place->key, result->mutable_merges());
-  } else {
-    Lister(context, request.limit(), result->mutable_merges()).Run(*place);
-  }
-  if (context.environment.rules >= kRulesKeptSharing) {
-    const std::string queue = keys::Prefix(keys::kClusterWide, KeyTag::kRelocationQueue);
-    result->mutable_merges()->set_has_relocations(!KeysUnder(context.txn, queue, 1).empty());
-  }
+  const std::string& after = request.after();
+  if (!after.empty() && !IsQueueKey(after, KeyTag::kMergeQueue, kIdBytes)) return pb::FS_INVAL;
+  Lister(context, request, result->mutable_merges())
+      .Run(after.empty() ? keys::Prefix(keys::kClusterWide, KeyTag::kMergeQueue) : after + '\0');
+  const std::string queue = keys::Prefix(keys::kClusterWide, KeyTag::kRelocationQueue);
+  result->mutable_merges()->set_has_relocations(!KeysUnder(context.txn, queue, 1).empty());
   return pb::FS_OK;
 }
 

@@ -9,6 +9,7 @@
 #include "common/cold_bucket.h"
 #include "common/limits.h"
 #include "metadata/ops/maintenance/work_share.h"
+#include "metadata/rules.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/extent_window.h"
 #include "metadata/schema/extents.h"
@@ -46,7 +47,7 @@ class Lister {
         data_key_(request.data_key()),
         place_(request.place()),
         limit_(request.limit() == 0 ? kMostRuns : std::min(request.limit(), kMostRuns)),
-        share_(context.environment, request.share()),
+        share_(request.share()),
         list_(*list) {
     list_.set_divided(share_.divided());
   }

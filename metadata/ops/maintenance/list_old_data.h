@@ -6,7 +6,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -14,7 +13,6 @@ struct ListOldDataOp {
   using Request = pb::ListOldData;
   static constexpr bool kMutating = false;
   static constexpr bool kInSystemGroup = false;
-  static constexpr uint32_t kSinceRules = kRulesOldData;
   // What it looks at, and one plan more.
   static constexpr uint64_t kMaxRows = 16'384 + 1'000 + kFewRows;
   static pb::FsError Apply(OperationContext& context, const Request& request,

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -11,7 +10,6 @@ struct ListPackableOp {
   using Request = pb::ListPackable;
   static constexpr bool kMutating = false;
   static constexpr bool kInSystemGroup = false;
-  static constexpr uint32_t kSinceRules = kRulesPacking;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

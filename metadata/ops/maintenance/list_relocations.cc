@@ -46,7 +46,7 @@ pb::FsError ListRelocationsOp::Apply(OperationContext& context, const Request& r
   if (request.after().size() > kKeyPrefixBytes)
     begin += request.after().substr(kKeyPrefixBytes) + '\0';
   pb::MergesResult& list = *result->mutable_merges();
-  const WorkShare share(context.environment, request.share());
+  const WorkShare share(request.share());
   list.set_divided(share.divided());
   uint64_t bytes = 0;
   for (auto it = ScanServed(context, KeyTag::kRelocationQueue, begin); it->Valid(); it->Next()) {

@@ -1,5 +1,5 @@
-// Fills the result of LIST_MERGES. The divided and the undivided listing each decide which files
-// are due, where their search goes on and when the list is full.
+// Fills the result of LIST_MERGES. Its caller decides which files are due, where their search goes
+// on and when the list is full.
 #pragma once
 
 #include <cstdint>

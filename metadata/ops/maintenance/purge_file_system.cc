@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "common/shards.h"
 #include "metadata/ops/namespace/directory.h"
+#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/packing.h"
 #include "metadata/schema/quotas.h"

@@ -1,6 +1,7 @@
 #include "metadata/ops/maintenance/queue_repairs.h"
 
 #include "metadata/ops/maintenance/background.h"
+#include "metadata/rules.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/state/residence.h"
 

@@ -7,8 +7,6 @@
 
 #include "common/ids.h"
 #include "common/limits.h"
-#include "metadata/rules.h"
-#include "metadata/state/context.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {
@@ -18,9 +16,9 @@ class WorkShare {
   // A multiple of every code's k, so that no wide blob is cut at a border.
   static constexpr uint64_t kStripeBytes = uint64_t{420} * kMaxIoBytes;
 
-  // Without a share, or under older rules, the caller gets all the work.
-  WorkShare(const ApplyEnvironment& environment, const pb::WorkShare& share)
-      : divided_(environment.rules >= kRulesDividedRewrites && share.index() < share.count()),
+  // Without a share, the caller gets all the work.
+  explicit WorkShare(const pb::WorkShare& share)
+      : divided_(share.index() < share.count()),
         index_(divided_ ? share.index() : 0),
         count_(divided_ ? share.count() : 1),
         max_bytes_(divided_ ? std::clamp<uint64_t>(share.max_bytes(), 1, kMostShareBytes)

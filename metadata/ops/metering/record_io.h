@@ -4,7 +4,6 @@
 
 #include "common/limits.h"
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 #include "metadata/state/meter_table.h"
 
 namespace openefs::metadata {
@@ -13,7 +12,6 @@ struct RecordIoOp {
   using Request = pb::RecordIo;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = false;
-  static constexpr uint32_t kSinceRules = kRulesMetering;
   static constexpr uint64_t kMaxRows = kMaxIoReports * kRowsOfReport;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

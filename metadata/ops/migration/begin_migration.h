@@ -6,7 +6,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -14,7 +13,6 @@ struct BeginMigrationOp {
   using Request = pb::BeginMigration;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = true;
-  static constexpr uint32_t kSinceRules = kRulesMigration;
   static constexpr uint64_t kMaxRows = kFewRows;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

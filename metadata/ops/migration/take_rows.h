@@ -6,7 +6,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -14,7 +13,6 @@ struct TakeRowsOp {
   using Request = pb::TakeRows;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = false;
-  static constexpr uint32_t kSinceRules = kRulesMigration;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

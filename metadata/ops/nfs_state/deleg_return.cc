@@ -1,5 +1,6 @@
 #include "metadata/ops/nfs_state/deleg_return.h"
 
+#include "metadata/rules.h"
 #include "metadata/state/delegation_table.h"
 #include "metadata/state/delegations.h"
 #include "metadata/state/state_table.h"

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -14,7 +13,6 @@ struct ListHoldingsOp {
   static constexpr bool kMutating = false;
   static constexpr bool kInSystemGroup = false;
   static constexpr uint64_t kMaxRows = uint64_t{8} * kMaxExamined + kFewRows;
-  static constexpr uint32_t kSinceRules = kRulesListedHolders;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

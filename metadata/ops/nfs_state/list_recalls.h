@@ -5,7 +5,6 @@
 
 #include "common/limits.h"
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 #include "metadata/state/limits.h"
 
 namespace openefs::metadata {
@@ -15,7 +14,6 @@ struct ListRecallsOp {
   static constexpr bool kMutating = false;
   static constexpr bool kInSystemGroup = false;
   static constexpr uint64_t kMaxRows = 3 * uint64_t{kMaxDelegationsPerClient} + kFewRows;
-  static constexpr uint32_t kSinceRules = kRulesDelegations;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

@@ -244,23 +244,6 @@ pb::FsError OpenState(OperationContext& context, const pb::Open& request, const 
 
 }  // namespace
 
-pb::FsError CheckOpenForReading(OperationContext& context, pb::Open::Claim claim,
-                                const std::string& name, pb::OpenResult* answer) {
-  pb::Open request;
-  request.set_share_access(kShareRead);
-  request.set_name(name);
-  Target target;
-  pb::FsError error = claim == pb::Open::NULL_NAME ? FindOrCreate(context, request, &target)
-                                                   : LoadCurrent(context, &target.file);
-  if (error == pb::FS_OK) error = RequireRegular(target.file);
-  if (error == pb::FS_OK) error = CheckPermission(context, request, target.file);
-  if (error != pb::FS_OK) return error;
-  if (FindDenial(context, target.file.Ref(), kShareRead)) return pb::FS_SHARE_DENIED;
-  *answer->mutable_change() = target.change;
-  SetCurrent(context, target.file.Ref());
-  return pb::FS_OK;
-}
-
 pb::FsError OpenOp::Apply(OperationContext& context, const Request& request,
                           pb::OperationResult* result) {
   pb::FsError error = CheckRequest(context, request);

@@ -15,9 +15,4 @@ struct OpenOp {
                            pb::OperationResult* result);
 };
 
-// Finds and checks a file as an OPEN for reading that denies nothing would, and makes it current.
-// It changes no row, so any share reservation against readers gives FS_SHARE_DENIED.
-[[nodiscard]] pb::FsError CheckOpenForReading(OperationContext& context, pb::Open::Claim claim,
-                                              const std::string& name, pb::OpenResult* answer);
-
 }  // namespace openefs::metadata

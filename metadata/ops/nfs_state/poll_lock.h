@@ -4,7 +4,6 @@
 
 #include "metadata/ops/nfs_state/lock_test.h"
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -13,7 +12,6 @@ struct PollLockOp {
   static constexpr bool kMutating = false;
   static constexpr bool kInSystemGroup = false;
   static constexpr uint64_t kMaxRows = LockTestOp::kMaxRows;
-  static constexpr uint32_t kSinceRules = kRulesLockNotices;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "metadata/ops/namespace/directory.h"
+#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/foreign_names.h"
 #include "metadata/state/quota_trees.h"

@@ -1,5 +1,6 @@
 #include "metadata/ops/shards/share_session.h"
 
+#include "metadata/rules.h"
 #include "metadata/state/client_table.h"
 
 namespace openefs::metadata {

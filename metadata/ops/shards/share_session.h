@@ -3,7 +3,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -12,7 +11,6 @@ struct ShareSessionOp {
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = false;
   static constexpr uint64_t kMaxRows = kFewRows;
-  static constexpr uint32_t kSinceRules = kRulesSharedSessions;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

@@ -1,5 +1,6 @@
 #include "metadata/ops/snapshots/drop_snapshot.h"
 
+#include "metadata/rules.h"
 #include "metadata/state/snapshot_table.h"
 
 namespace openefs::metadata {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -10,7 +9,6 @@ struct ListSnapshotsOp {
   using Request = pb::ListSnapshots;
   static constexpr bool kMutating = false;
   static constexpr bool kInSystemGroup = false;
-  static constexpr uint32_t kSinceRules = kRulesSnapshots;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

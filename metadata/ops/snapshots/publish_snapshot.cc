@@ -1,6 +1,7 @@
 #include "metadata/ops/snapshots/publish_snapshot.h"
 
 #include "metadata/ops/namespace/directory.h"
+#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/snapshot_table.h"
 

@@ -4,7 +4,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 
 namespace openefs::metadata {
 
@@ -12,7 +11,6 @@ struct ApplyRowsOp {
   using Request = pb::ApplyRows;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = false;
-  static constexpr uint32_t kSinceRules = kRulesSnapshots;
   static constexpr uint64_t kMaxRows = kMostRows;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

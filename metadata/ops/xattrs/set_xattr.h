@@ -2,7 +2,6 @@
 #pragma once
 
 #include "metadata/ops/operation.h"
-#include "metadata/rules.h"
 #include "metadata/state/delegations.h"
 
 namespace openefs::metadata {
@@ -11,7 +10,6 @@ struct SetXattrOp {
   using Request = pb::SetXattr;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = false;
-  static constexpr uint32_t kSinceRules = kRulesMinorTwo;
   static constexpr uint64_t kMaxRows = kRowsOfDelegations + kFewRows;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);

@@ -139,16 +139,14 @@ TEST_CASE("a list goes on where the last one ended, also within a file") {
   REQUIRE(shell.MakeFile("short") == pb::FS_OK);
   WritePages(shell, "short", 32);
   shell.wall_time_ns += kQuietNs;
-  int lists = 0;
-  bool found = false;
-  std::string after;
-  for (pb::MergesResult list = shell.ListMerges(); list.merges_size() > 0 && lists < 10;
-       list = shell.ListMerges(after)) {
-    ++lists;
-    for (const auto& merge : list.merges()) found |= merge.plan().pieces_size() > 0;
-    after = list.merges().rbegin()->key();
-  }
-  CHECK(found);
+  const auto has_run = [](const pb::MergesResult& list) {
+    return std::ranges::any_of(list.merges(), &pb::MergesResult::Merge::has_plan);
+  };
+  const pb::MergesResult first = shell.ListMerges();
+  REQUIRE(first.merges_size() == 1);
+  CHECK(has_run(shell.ListMerges(first.merges(0).key())));
+  int lists = 1;
+  while (!has_run(shell.ListMerges()) && lists < 10) ++lists;
   CHECK(lists > 1);
   CHECK(lists < 10);
 }

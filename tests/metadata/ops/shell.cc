@@ -409,7 +409,9 @@ pb::MergesResult Shell::ListRewrites(const pb::Operation& list) {
 pb::MergesResult Shell::ListMerges(const std::string& after) {
   pb::Operation operation;
   operation.mutable_list_merges()->set_after(after);
+  if (merge_scan_.has_value()) *operation.mutable_list_merges()->add_scans() = *merge_scan_;
   pb::MergesResult list = ListRewrites(operation);
+  merge_scan_ = list.has_scan() ? std::optional(list.scan()) : std::nullopt;
   if (!list.merges().empty() || !list.has_relocations()) return list;
   operation.mutable_list_relocations();
   return ListRewrites(operation);

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -119,6 +120,7 @@ class Shell {
   uint32_t next_sequence_ = 1;
   uint64_t next_blob_ = 1;
   std::map<BlobId, std::string> blobs_;
+  std::optional<pb::MergeScan> merge_scan_;  // where the last list ended
 };
 
 }  // namespace openefs::metadata

@@ -128,14 +128,6 @@ TEST_CASE("early answers: none where a late copy could create, or owners count r
   CHECK_FALSE(MayAnswerEarly(request, response));
 }
 
-TEST_CASE("early answers: none while a successor may not know how to repeat a CLOSE") {
-  LonelyLeader h(kRulesEarlyAnswers - 1);
-  auto closed = h.StartEarly(h.Closing(4, h.open));
-  CHECK_FALSE(IsAnswered(closed));
-  h.node.ConfirmVolatiles();
-  CHECK(IsAnswered(closed));
-}
-
 TEST_CASE("early answers: a client repeats a CLOSE that only a dead leader had") {
   TestCluster cluster;
   cluster.read_leases = true;

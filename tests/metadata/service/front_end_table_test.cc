@@ -167,16 +167,14 @@ TEST_CASE("a front-end hears which zones are live, once the leader can tell") {
   CHECK(live_at(kSilenceMs + 100) == std::vector<std::string>{"az-a"});
 }
 
-TEST_CASE("4.2: after the upgrade an old front-end is listed, but gets no address") {
+TEST_CASE("a front-end that is older than release 0.3.0 is listed, but gets no address") {
   FrontEndTable table;
   table.Reset(0);
   pb::FrontEndHeartbeat old = Heartbeat(1), current = Heartbeat(2);
-  old.mutable_self()->set_known_rules(kRulesMinorTwo - 1);
-  current.mutable_self()->set_known_rules(kRulesMinorTwo);
-  CHECK(IdsOf(table.Hear(old, 0, kRulesMinorTwo - 1)) == Ids{1});
-  CHECK(IdsOf(table.Hear(old, 0, kRulesMinorTwo)).empty());
-  CHECK(IdsOf(table.Hear(current, 0, kRulesMinorTwo)) == Ids{2});
-  CHECK(IdsOf(table.Hear(current, 0, kRulesClosedFirstFileSystem)).empty());
+  old.mutable_self()->set_known_rules(kRulesStaleOrphans - 1);
+  current.mutable_self()->set_known_rules(kRulesStaleOrphans);
+  CHECK(IdsOf(table.Hear(old, 0, kRulesStaleOrphans)).empty());
+  CHECK(IdsOf(table.Hear(current, 0, kRulesStaleOrphans)) == Ids{2});
   CHECK(IdsOf(table.List(0)) == Ids{1, 2});
 }
 

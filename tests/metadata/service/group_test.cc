@@ -424,20 +424,6 @@ TEST_CASE("entries carry the time of the voters' clocks, and so do the answers t
   CHECK(h.group->Machine().time_ms == h.clock.WallMs() - 7'200'000);
 }
 
-TEST_CASE("operations that came with newer rules wait until the group has them") {
-  Harness h;
-  h.node.Lead();
-  pb::Operation condemn;
-  condemn.mutable_condemn_blobs();
-  CHECK(h.One(condemn).error() == pb::FS_OK);
-  Harness older;  // with entries from before there were versions
-  pb::MetadataEntry entry;
-  entry.set_wall_time_ns(1);
-  older.node.Propose(kFirstNamespaceGroup, entry.SerializeAsString(), nullptr);
-  older.node.Lead();
-  CHECK(older.One(condemn).error() == pb::FS_NOTSUPP);
-}
-
 TEST_CASE("a new leader's term begins with full leases") {
   Harness h;
   h.node.Lead();

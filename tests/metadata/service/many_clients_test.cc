@@ -72,23 +72,20 @@ TEST_CASE("of each limit on opens and locks the fullest use is reported") {
   txn.Put(keys::RangeCountsOfFile(kFs, 9), counts.Encode());
   txn.Put(keys::ClientCount(), EncodeU64(70'000));
   txn.Put(keys::GuestCount(), EncodeU64(640'000));
-  txn.Put(keys::ClientByOwner(std::string(17, '\0')), "");
   ClientLimitWatch watch(3);
   const Changes changes = txn.TakeChanges();
   watch.Notice(changes);
   REQUIRE(engine->Write(KvWrites(changes.begin(), changes.end())).ok());
-  const auto look = [&](uint32_t rules, const std::string& name) {
-    watch.Look(Transaction(engine->Snapshot()), rules, 0);
+  const auto look = [&](const std::string& name) {
+    watch.Look(Transaction(engine->Snapshot()), 0);
     const pb::LimitUse found = LimitNamed(watch.uses(), name);
     return found.scope() + ": " + std::to_string(found.used()) + "/" +
            std::to_string(found.limit());
   };
-  CHECK(look(29, "client_states") == "client 0000000000000001 of metadata group 3: 60000/65536");
-  CHECK(look(29, "client_lock_ranges") ==
-        "client 0000000000000002 of metadata group 3: 55000/65536");
-  CHECK(look(29, "file_lock_ranges") == "inode 9 of metadata group 3: 4096/4096");
-  CHECK(look(29, "shadow_clients") == "metadata group 3: 640000/16000000");
-  CHECK(look(28, "shadow_clients") == "metadata group 3: 70000/75000");
+  CHECK(look("client_states") == "client 0000000000000001 of metadata group 3: 60000/65536");
+  CHECK(look("client_lock_ranges") == "client 0000000000000002 of metadata group 3: 55000/65536");
+  CHECK(look("file_lock_ranges") == "inode 9 of metadata group 3: 4096/4096");
+  CHECK(look("shadow_clients") == "metadata group 3: 640000/16000000");
 }
 
 }  // namespace

@@ -173,25 +173,6 @@ TEST_CASE("steps: the last close of a kept file is logged, because it changes qu
   h.Purge();
 }
 
-TEST_CASE("steps: by the rules of 0.2.0 an unlinked file that is opened again lives on") {
-  Files h(kRulesStaleOrphans - 1);
-  const pb::Stateid first = h.Ok(OnRoot(h.session, 3, OpenIt())).results(1).open().stateid();
-  h.Ok(OnRoot(h.session, 4, Remove("file")));
-  const int before = h.node.proposals;
-  h.Ok(h.Closing(5, first));
-  const pb::SegmentResponse again = h.Ok(OnFile(h.session, 6, h.file, OpenCurrent(1, "owner")));
-  CHECK(h.node.proposals == before);
-  h.Purge();
-  CHECK(h.Find(7) == pb::FS_OK);
-  const size_t held = h.node.volatiles.size();
-  h.Ok(h.Closing(8, again.results(1).open().stateid()));
-  h.node.Follow(2);
-  h.node.Recover(held);
-  h.node.Lead();
-  h.Purge();
-  CHECK(h.Find(9) == pb::FS_STALE);
-}
-
 TEST_CASE("steps: an unlinked file that two close at once is freed") {
   Files h;
   const std::string other = h.Connect("other");
