@@ -11,6 +11,14 @@ namespace openefs::metadata {
 
 // One row of the table in operation_properties.cc. No column has a default.
 struct OperationProperties {
+  // What it is about. The snapshot gate and the shards of Max I/O decide by it, also in entries.
+  enum class Subject : uint8_t {
+    kFile,   // names, attributes or data
+    kState,  // an existing open, or its locks
+    kHost,   // a client, its sessions or its delegations
+    kOwn,    // the cluster's own work
+  };
+
   // Whether it changes the group, and may be sent again when its outcome is unknown.
   enum class Effect : uint8_t {
     kReads,    // or changes only the leader's memory
@@ -67,10 +75,11 @@ struct OperationProperties {
   // The file system that the arguments name, which the group must serve. 0: none.
   using Names = FileSystemId (*)(const pb::Operation&);
 
-  constexpr OperationProperties(pb::Operation::KindCase kind, Effect effect, Route route,
-                                Reach reach, Growth growth, Answer answer, Lapsed lapsed,
-                                Callers callers, Names names)
+  constexpr OperationProperties(pb::Operation::KindCase kind, Subject subject, Effect effect,
+                                Route route, Reach reach, Growth growth, Answer answer,
+                                Lapsed lapsed, Callers callers, Names names)
       : kind(kind),
+        subject(subject),
         effect(effect),
         route(route),
         reach(reach),
@@ -81,6 +90,7 @@ struct OperationProperties {
         names(names) {}
 
   pb::Operation::KindCase kind;
+  Subject subject;
   Effect effect;
   Route route;
   Reach reach;
@@ -98,6 +108,10 @@ const OperationProperties& PropertiesOf(pb::Operation::KindCase kind);
 
 inline const OperationProperties& PropertiesOf(const pb::Operation& operation) {
   return PropertiesOf(operation.kind_case());
+}
+
+inline bool IsOfClients(const pb::Operation& operation) {
+  return PropertiesOf(operation).subject != OperationProperties::Subject::kOwn;
 }
 
 }  // namespace openefs::metadata

@@ -4,6 +4,7 @@
 
 #include "common/crc64.h"
 #include "common/shards.h"
+#include "metadata/contract/operation_properties.h"
 #include "metadata/contract/stateid.h"
 
 namespace openefs::metadata {
@@ -38,6 +39,7 @@ std::optional<uint16_t> ShardOfOperation(FileSystemId fs, const pb::Operation& o
     case pb::Operation::kRestoreFile:
       return std::nullopt;
     case pb::Operation::kPutRoot:
+    case pb::Operation::kLabelInode:
       return 0;
     case pb::Operation::kPutFile:
       return ShardOfFile(fs, operation.put_file().file());
@@ -51,9 +53,9 @@ std::optional<uint16_t> ShardOfOperation(FileSystemId fs, const pb::Operation& o
       if (operation.refuse_write().error() == pb::FS_NOT_SAME) return std::nullopt;
       return ShardOfFile(fs, registers.current());
     default:
-      const bool is_of_sessions =
-          operation.kind_case() >= pb::Operation::kExchangeId && !IsOfMinorTwo(operation);
-      return is_of_sessions ? 0 : ShardOfFile(fs, registers.current());
+      using enum OperationProperties::Subject;
+      const OperationProperties::Subject subject = PropertiesOf(operation).subject;
+      return subject == kFile || subject == kState ? ShardOfFile(fs, registers.current()) : 0;
   }
 }
 

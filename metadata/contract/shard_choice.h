@@ -9,18 +9,6 @@
 
 namespace openefs::metadata {
 
-// Whether it is one of the operations that NFSv4.2 adds. All of them are about the current file.
-inline bool IsOfMinorTwo(const pb::Operation& operation) {
-  return operation.kind_case() >= pb::Operation::kGetXattr &&
-         operation.kind_case() <= pb::Operation::kCloneRange;
-}
-
-// Whether it is about files, opens, clients or sessions, and not the cluster's own work.
-inline bool IsOfClients(const pb::Operation& operation) {
-  return operation.kind_case() < pb::Operation::kCreateFileSystem || operation.has_label_inode() ||
-         IsOfMinorTwo(operation);
-}
-
 // Whether the segment is addressed to a shard, and may lead on to others.
 bool IsShardVisit(const pb::SegmentRequest& request);
 

@@ -1,7 +1,7 @@
 #include "metadata/ops/snapshots/gate.h"
 
 #include "metadata/contract/mutations.h"
-#include "metadata/contract/shard_choice.h"
+#include "metadata/contract/operation_properties.h"
 #include "metadata/ops/operation.h"
 #include "metadata/schema/snapshots.h"
 #include "metadata/state/share.h"
@@ -22,10 +22,8 @@ FileSystemId GatedFileSystem(const OperationContext& context, const pb::Operatio
 
 bool ChangesFiles(const pb::Operation& operation) {
   if (operation.has_open()) return operation.open().create_mode() != pb::Open::NO_CREATE;
-  const bool is_of_state = operation.kind_case() > pb::Operation::kOpen &&
-                           operation.kind_case() < pb::Operation::kCreateFileSystem;
-  return !is_of_state && !operation.has_refuse_write() && IsOfClients(operation) &&
-         IsMutating(operation);
+  return PropertiesOf(operation).subject == OperationProperties::Subject::kFile &&
+         !operation.has_refuse_write() && IsMutating(operation);
 }
 
 bool SavesVersions(const Transaction& txn, FileSystemId fs, const pb::Operation& operation) {
