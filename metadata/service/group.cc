@@ -6,8 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "common/limits.h"
 #include "common/log.h"
-#include "common/metering/storage.h"
-#include "common/metrics/metrics.h"
 #include "metadata/contract/client_id.h"
 #include "metadata/contract/mutations.h"
 #include "metadata/ops/driver/segment.h"
@@ -16,9 +14,6 @@
 #include "metadata/service/condemned_store.h"
 #include "metadata/service/growth.h"
 #include "metadata/service/request_check.h"
-#include "metadata/state/cluster_table.h"
-#include "metadata/state/inode.h"
-#include "metadata/state/meter_table.h"
 
 namespace openefs::metadata {
 namespace {
@@ -64,7 +59,9 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
       grants_leases_(options.read_leases),
       renewals_(options.inode_lease_ms, options.faults),
       leases_(LapseMs(options.lease_ms), options.lease_ms),
-      monitor_(options.data_node_timeout_ms),
+      roster_(parts.id == kSystemGroup
+                  ? std::make_unique<NodeRoster>(options.node_id, options.data_node_timeout_ms)
+                  : nullptr),
       machine_(
           parts.id, std::move(engine),
           {.on_leader = [this](uint64_t term) { OnLeader(term); },
@@ -115,9 +112,7 @@ void Group::OnLeader(uint64_t term) {
   leases_.Clear();
   GrantLeases(*state, std::nullopt);
   ShowDelegations(*state);
-  monitor_.Reset(NowMs());
-  front_ends_.Reset(NowMs());
-  usable_space_.Reset(NowMs());
+  if (roster_ != nullptr) roster_->Reset(NowMs());
   throughput_.Reset(NowMs());
   unlogged_.Begin(term);
   BeginWaits(term);
@@ -198,8 +193,8 @@ void Group::NotePacking(const pb::SegmentRequest& request) {
 }
 
 void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
-  if (request->operations_size() > 0 && request->operations(0).has_acquire_job_lease()) {
-    front_ends_.NoteControlNode(NowMs(), request->operations(0).acquire_job_lease().known_rules());
+  if (roster_ != nullptr && request->operations(0).has_acquire_job_lease()) {
+    roster_->HearControlNode(request->operations(0).acquire_job_lease(), NowMs());
   }
   const bool lacks_room = parts_.node->LacksRoom(parts_.id);
   if (lacks_room && NowMs() < packing_until_ms_ && IsGrowthOfClient(*request)) {
@@ -276,8 +271,12 @@ void Group::Read(SharedRequest request, SegmentCallback done) {
 // It gives no result if the leadership has ended since the read's barrier.
 void Group::Serve(const pb::SegmentRequest& request, pb::SegmentResponse* response) {
   if (request.has_leased_read()) return ServeUnderLease(request, response);
+  // Front-ends divide addresses by the answer, so a deposed leader must not give it.
   if (IsAboutFrontEnds(request)) {
-    return AnswerAboutFrontEnds(request.operations(0), response->add_results());
+    pb::OperationResult& result = *response->add_results();
+    if (roster_ == nullptr) return result.set_error(pb::FS_NOTSUPP);
+    result = roster_->AnswerAboutFrontEnds(request.operations(0), machine_.rules(), NowMs());
+    return;
   }
   std::unique_ptr<KvSnapshot> state = unlogged_.Snapshot();
   if (state == nullptr) return;
@@ -326,21 +325,9 @@ void Group::Submit(SegmentCallback done, absl::AnyInvocable<void(SegmentCallback
   if (!parts_.workers->Submit(wrapped)) wrapped(false);
 }
 
-// Front-ends divide addresses by it, so a leader that was deposed without knowing must not say it:
-// it comes where reads come, behind a proof that this node leads.
-void Group::AnswerAboutFrontEnds(const pb::Operation& operation, pb::OperationResult* result) {
-  if (parts_.id != kSystemGroup) return result->set_error(pb::FS_NOTSUPP);
-  for (const uint64_t id : operation.list_front_ends().probe()) front_ends_.RequestProbe(id);
-  *result = operation.has_list_front_ends()
-                ? front_ends_.List(NowMs(), !operation.list_front_ends().without_clients())
-                : front_ends_.Hear(operation.front_end_heartbeat(), NowMs(), machine_.rules());
-  if (result->has_front_ends()) usable_space_.AddTo(result->mutable_front_ends());
-}
-
 void Group::AnswerFromMemory(SharedRequest request, SegmentCallback done) {
-  // A state machine that hangs or has failed never hears that its leadership has ended. Lease
-  // renewals and heartbeats must reach the new leader all the same.
-  if (!parts_.node->Status(parts_.id).is_leader) return done(NotLeader());
+  // Lease renewals and heartbeats must reach a new leader, even if this state machine hangs.
+  if (!SurelyLeads()) return done(NotLeader());
   const pb::Operation& operation = request->operations(0);
   if (operation.has_renew_leases()) {
     const int64_t now_ms = NowMs();
@@ -352,56 +339,18 @@ void Group::AnswerFromMemory(SharedRequest request, SegmentCallback done) {
   }
   if (operation.has_share_throughput()) {
     return Submit(std::move(done), [this, request = std::move(request)](SegmentCallback done) {
-      done(ShareThroughput(request->operations(0).share_throughput()));
+      auto response = std::make_unique<pb::SegmentResponse>();
+      *response->add_results()->mutable_grants() = throughput_.Share(
+          request->operations(0).share_throughput(), [this] { return machine_.Snapshot(); },
+          clock_.WallMs(), NowMs());
+      done(std::move(response));
     });
   }
-  if (parts_.id != kSystemGroup) return done(OneResult(pb::FS_NOTSUPP));
+  if (roster_ == nullptr) return done(OneResult(pb::FS_NOTSUPP));
   Submit(std::move(done), [this, request = std::move(request)](SegmentCallback done) {
-    done(OneResult(OnHeartbeat(request->operations(0).data_node_heartbeat())));
+    const pb::DataNodeHeartbeat& heartbeat = request->operations(0).data_node_heartbeat();
+    done(OneResult(roster_->HearDataNode(Transaction(machine_.Snapshot()), heartbeat, NowMs())));
   });
-}
-
-std::unique_ptr<pb::SegmentResponse> Group::ShareThroughput(const pb::ShareThroughput& request) {
-  std::optional<Transaction> state;
-  const auto read_balance = [&](FileSystemId fs) {
-    if (!state.has_value()) state.emplace(machine_.Snapshot());
-    return ThroughputTable::Balance{metering::StandardBytes(WholeUsageOf(*state, fs)),
-                                    CreditsOf(*state, fs, static_cast<uint64_t>(clock_.WallMs()))};
-  };
-  auto response = std::make_unique<pb::SegmentResponse>();
-  *response->add_results()->mutable_grants() = throughput_.Share(request, read_balance, NowMs());
-  return response;
-}
-
-// What is wrong with the sender is for it to act on: FS_NOENT and FS_NOT_SAME (other store, other
-// address, full or no longer) mean "register", FS_STALE that it was removed for good.
-pb::FsError Group::OnHeartbeat(const pb::DataNodeHeartbeat& heartbeat) {
-  const Transaction txn(machine_.Snapshot());
-  const std::optional<pb::DataNode> node = FindNode(txn, heartbeat.node_id());
-  if (!node.has_value()) return pb::FS_NOENT;
-  if (node->store_id() != heartbeat.store_id() || node->address() != heartbeat.address()) {
-    return pb::FS_NOT_SAME;
-  }
-  if (node->status() == pb::NODE_GONE) return pb::FS_STALE;
-  if (heartbeat.failing()) {
-    monitor_.HeardFailing(heartbeat.node_id(), NowMs());
-    return pb::FS_OK;
-  }
-  monitor_.Heard(heartbeat.node_id(), NowMs(), heartbeat.disk_latency_ms());
-  usable_space_.Hear(heartbeat);
-  const bool is_current =
-      node->full() == heartbeat.full() && node->low_space() == heartbeat.low_space();
-  return is_current ? pb::FS_OK : pb::FS_NOT_SAME;
-}
-
-std::map<NodeId, std::string> Group::SickDataDisks() {
-  if (!leads() || !parts_.node->Status(parts_.id).is_leader) return {};
-  return monitor_.SickDisks();
-}
-
-std::set<NodeId> Group::CutOffDataNodes() {
-  if (!leads() || !parts_.node->Status(parts_.id).is_leader) return {};
-  return monitor_.CutOffNodes();
 }
 
 // The others elect a leader without this replica if it led, and give it their state anew.
@@ -482,30 +431,17 @@ void Group::Tend(size_t sharing) {
              .lapsed = lapsed,
              .leading = leading});
   WatchTime(leading);
-  if (parts_.id == kSystemGroup) {
-    metrics::GetGauge("openefs_metadata_sick_data_disks",
-                      "Sick disks of data nodes, as the system group's leader sees them",
-                      {{"node", absl::StrCat(node_id_)}})
-        .Set(std::ssize(SickDataDisks()));
-  }
+  if (roster_ != nullptr) roster_->PublishMetrics(SurelyLeads());
   machine_.SetCacheBytes(leading ? leader_cache_bytes_ / sharing : kFollowerCacheBytes);
   if (!leading) return;
   ShowDelegations(*machine_.Snapshot());
   if (unlogged_.IsDue()) LogSteps();
   ExpireOverdue();
   limit_watch_.Look(Transaction(machine_.Snapshot()), NowMs());
-  if (parts_.id != kSystemGroup) return;
-  const Transaction txn(machine_.Snapshot());
-  usable_space_.Update(txn, NowMs());
-  const auto groups = [&txn] { return AllPlacementGroups(txn); };
-  const bool spares_own_zone = machine_.rules() >= kRulesUpInOwnZone;
-  for (const pb::SetNodeStatus& change :
-       monitor_.Judge(AllNodes(txn), NowMs(), groups, spares_own_zone)) {
-    Log(LogLevel::kWarning, "metadata.data_node_status",
-        {{"node", change.node_id()}, {"status", pb::NodeStatus_Name(change.status())}});
-    pb::Operation operation;
-    *operation.mutable_set_node_status() = change;
-    Propose({operation});
+  if (roster_ == nullptr) return;
+  const Transaction state(machine_.Snapshot());
+  for (const pb::Operation& change : roster_->Tend(state, machine_.rules(), NowMs())) {
+    Propose({change});
   }
 }
 

@@ -23,18 +23,16 @@
 #include "metadata/machine/topic.h"
 #include "metadata/service/client_limit_watch.h"
 #include "metadata/service/clock_watch.h"
-#include "metadata/service/front_end_table.h"
 #include "metadata/service/group_clock.h"
 #include "metadata/service/joined_requests.h"
 #include "metadata/service/lease_renewals.h"
 #include "metadata/service/lease_table.h"
 #include "metadata/service/lock_changes.h"
 #include "metadata/service/metadata_service.h"
-#include "metadata/service/node_monitor.h"
+#include "metadata/service/node_roster.h"
 #include "metadata/service/proposal_queue.h"
 #include "metadata/service/ready_reads.h"
 #include "metadata/service/service_metrics.h"
-#include "metadata/service/space_table.h"
 #include "metadata/service/throughput_table.h"
 #include "metadata/service/unlogged_rows.h"
 #include "metadata/service/wait_list.h"
@@ -109,13 +107,12 @@ class Group {
   // Fails the held requests, and holds no more until this replica is elected again.
   void EndWaits();
   bool leads() const { return leading_; }
+  // A state machine that hangs or has failed never hears that its leadership has ended. Raft knows.
+  bool SurelyLeads() const { return leads() && parts_.node->Status(parts_.id).is_leader; }
   // As of the last Tend. Empty unless this replica leads. Any thread.
   std::vector<pb::LimitUse> ClientLimits() const;
-  // Empty unless this replica leads the system group. Any thread.
-  std::map<NodeId, std::string> SickDataDisks();
-  std::set<NodeId> CutOffDataNodes();
-  // As MetadataService's. Any thread.
-  void NoteCutOffDataNodes(const std::set<NodeId>& nodes) { monitor_.NoteCutOff(nodes); }
+  // Null unless this is the system group. What it knows is current only while SurelyLeads.
+  NodeRoster* roster() { return roster_.get(); }
 
  private:
   using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
@@ -174,14 +171,11 @@ class Group {
   // For what is not an entry; `lapsed` lives as long.
   ApplyEnvironment EnvironmentOf(const pb::SegmentRequest& request,
                                  absl::flat_hash_set<uint64_t>* lapsed);
-  void AnswerAboutFrontEnds(const pb::Operation& operation, pb::OperationResult* result);
   void AnswerFromMemory(SharedRequest request, SegmentCallback done);
 
   // Queues a job that owns a callback; a full pool answers it.
   void Submit(SegmentCallback done, absl::AnyInvocable<void(SegmentCallback)> job);
 
-  std::unique_ptr<pb::SegmentResponse> ShareThroughput(const pb::ShareThroughput& request);
-  pb::FsError OnHeartbeat(const pb::DataNodeHeartbeat& heartbeat);
   void ExpireOverdue();
   void Expire(absl::Span<const uint64_t> clients);
   // The leader's own, in one segment. `applied` is not told of what did not get through.
@@ -219,9 +213,7 @@ class Group {
   LeaseRenewals renewals_;
   LeaseTable leases_;
   ClientLimitWatch limit_watch_{parts_.id};
-  NodeMonitor monitor_;
-  FrontEndTable front_ends_;
-  SpaceTable usable_space_;
+  const std::unique_ptr<NodeRoster> roster_;
   ThroughputTable throughput_;
   JoinedRequests joined_;
   std::array<WaitList, kTopics> waits_;

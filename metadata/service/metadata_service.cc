@@ -133,7 +133,7 @@ class Service final : public MetadataService {
 
   void NoteCutOffDataNodes(const std::set<NodeId>& nodes) override {
     if (!serving_.load(std::memory_order_acquire)) return;
-    if (Group* group = groups_.Find(kSystemGroup)) group->NoteCutOffDataNodes(nodes);
+    if (Group* group = groups_.Find(kSystemGroup)) group->roster()->NoteCutOffDataNodes(nodes);
   }
 
   MetadataStatus Status() const override {
@@ -159,9 +159,9 @@ class Service final : public MetadataService {
       replication::GroupStatus group = node_->Status(entry->id);
       if (IsPlacedGroup(entry->id) && !group.placed) continue;  // its life is not known yet
       status.groups.push_back(std::move(group));
-      if (entry->id == kSystemGroup) {
-        status.sick_data_disks = entry->group->SickDataDisks();
-        status.cut_off_data_nodes = entry->group->CutOffDataNodes();
+      if (entry->id == kSystemGroup && entry->group->SurelyLeads()) {
+        status.sick_data_disks = entry->group->roster()->SickDataDisks();
+        status.cut_off_data_nodes = entry->group->roster()->CutOffDataNodes();
       }
       (status.machines[entry->id] = entry->group->Machine()).store_bytes = entry->store_bytes;
       status.machines[entry->id].damage = scrubber_.DamageOf(entry->id);

@@ -4,7 +4,10 @@
 #include <cmath>
 #include <optional>
 #include "common/metering/request_cost.h"
+#include "common/metering/storage.h"
 #include "common/metering/throughput.h"
+#include "metadata/state/inode.h"
+#include "metadata/state/meter_table.h"
 
 namespace openefs::metadata {
 namespace {
@@ -33,6 +36,18 @@ bool IsBelowGuarantee(double used, const pb::Rates& rates) {
 void ThroughputTable::Reset(int64_t now_ms) {
   MutexLock lock(mu_);
   reset_ms_ = now_ms;
+}
+
+pb::GrantsResult ThroughputTable::Share(const pb::ShareThroughput& request,
+                                        absl::FunctionRef<std::unique_ptr<KvSnapshot>()> snapshot,
+                                        int64_t wall_ms, int64_t now_ms) {
+  std::optional<Transaction> state;
+  const auto read_balance = [&](FileSystemId fs) {
+    if (!state.has_value()) state.emplace(snapshot());
+    return Balance{metering::StandardBytes(WholeUsageOf(*state, fs)),
+                   CreditsOf(*state, fs, static_cast<uint64_t>(wall_ms))};
+  };
+  return Share(request, read_balance, now_ms);
 }
 
 pb::GrantsResult ThroughputTable::Share(const pb::ShareThroughput& request,

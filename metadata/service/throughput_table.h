@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <utility>
 #include "absl/functional/function_ref.h"
 #include "common/ids.h"
 #include "common/mutex.h"
+#include "metadata/kv/kv.h"
 #include "metadata/service/rate_division.h"
 
 namespace openefs::metadata {
@@ -32,6 +34,10 @@ class ThroughputTable {
 
   // `read_balance` is called once a second for each file system whose limits are enforced.
   pb::GrantsResult Share(const pb::ShareThroughput& request, ReadBalance read_balance,
+                         int64_t now_ms);
+  // The same with the balances that the group's state has at the cluster time `wall_ms`.
+  pb::GrantsResult Share(const pb::ShareThroughput& request,
+                         absl::FunctionRef<std::unique_ptr<KvSnapshot>()> snapshot, int64_t wall_ms,
                          int64_t now_ms);
 
  private:
