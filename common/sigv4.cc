@@ -7,6 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "common/check.h"
+#include "common/crypto/sha256.h"
 
 namespace openefs {
 namespace {
@@ -29,12 +30,6 @@ std::string HmacSha256(std::string_view key, std::string_view message) {
 }
 
 }  // namespace
-
-std::string Sha256Hex(std::string_view bytes) {
-  std::string digest(SHA256_DIGEST_LENGTH, '\0');
-  SHA256(Unsigned(bytes), bytes.size(), reinterpret_cast<unsigned char*>(digest.data()));
-  return Hex(digest);
-}
 
 std::string SigningScope::Text() const {
   return date + "/" + region + "/" + service + "/" + kTermination;

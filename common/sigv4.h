@@ -7,9 +7,6 @@
 
 namespace openefs {
 
-// SHA-256, as 64 hex digits.
-std::string Sha256Hex(std::string_view bytes);
-
 struct SigningScope {
   std::string date;  // "20261120"
   std::string region;

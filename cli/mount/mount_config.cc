@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
 #include "common/config/parse_value.h"
+#include "common/crypto/sha256.h"
 #include "common/return_if_error.h"
-#include "common/sigv4.h"
 #include "common/text_file.h"
 #include "control/file_systems/replication/credential_variables.h"
 

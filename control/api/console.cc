@@ -8,7 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "common/sigv4.h"
+#include "common/crypto/sha256.h"
 #include "control/web/http/uri.h"
 
 namespace openefs::control {

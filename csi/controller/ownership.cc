@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
-#include "common/sigv4.h"
+#include "common/crypto/sha256.h"
 
 namespace openefs::csi {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "common/sigv4.h"
+#include "common/crypto/sha256.h"
 
 namespace openefs {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "common/sigv4.h"
+#include "common/crypto/sha256.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {

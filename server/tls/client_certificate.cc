@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "common/crypto/openssl.h"
+#include "common/crypto/sha256.h"
 #include "common/sigv4.h"
 #include "common/tls/pem.h"
 #include "server/tls/der.h"

@@ -1,4 +1,5 @@
 #include "common/sigv4.h"
+#include "common/crypto/sha256.h"
 
 #include <catch2/catch.hpp>
 

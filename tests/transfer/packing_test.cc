@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/blob_ids.h"
+#include "common/crypto/sha256.h"
 #include "common/quota_amount.h"
-#include "common/sigv4.h"
 #include "control/core/records/cluster_settings.h"
 #include "metadata/schema/packing.h"
 #include "tests/common/seeds.h"

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "common/sigv4.h"
+#include "common/crypto/sha256.h"
 #include "common/text.h"
 #include "control/backup/service/record_keys.h"
 

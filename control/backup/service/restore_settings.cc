@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "common/assign_or_return.h"
-#include "common/sigv4.h"
+#include "common/crypto/sha256.h"
 #include "control/cluster/groups/group_choice.h"
 #include "control/core/resources/access_rules.h"
 #include "control/core/resources/client_networks.h"

@@ -6,7 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "common/sigv4.h"
+#include "common/crypto/sha256.h"
 
 namespace openefs::control {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
-#include "common/sigv4.h"
+#include "common/crypto/sha256.h"
 #include "control/cluster/placement/fragment_places.h"
 #include "control/cluster/placement/headroom.h"
 #include "control/cluster/placement/placement_view.h"

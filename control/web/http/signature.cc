@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "common/crypto/sha256.h"
 #include "common/sigv4.h"
 #include "control/web/http/uri.h"
 

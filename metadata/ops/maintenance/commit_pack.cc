@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "common/blob_ids.h"
+#include "common/crypto/sha256.h"
 #include "common/limits.h"
-#include "common/sigv4.h"
 #include "metadata/ops/io/new_blob.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/keys.h"

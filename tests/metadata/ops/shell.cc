@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "common/sigv4.h"
+#include "common/crypto/sha256.h"
 #include "metadata/contract/mutations.h"
 #include "metadata/contract/rewrite_commit.h"
 #include "metadata/ops/driver/segment.h"

@@ -8,6 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "common/check.h"
 #include "common/crypto/openssl.h"
+#include "common/crypto/sha256.h"
 #include "common/sigv4.h"
 
 namespace openefs::testing {
