@@ -1,6 +1,10 @@
 #include <cstdlib>
+#include <set>
+#include <string>
 
 #include "absl/strings/str_cat.h"
+#include "google/protobuf/text_format.h"
+#include "metadata/contract/change_rows.h"
 #include "metadata/schema/keys.h"
 #include "tests/common/seeds.h"
 #include "tests/metadata/mutated_stream.h"
@@ -195,8 +199,41 @@ TEST_CASE("the work of a diff does not depend on the size of the file system") {
 
 // A field that is not decided on would silently be missing from every backup.
 TEST_CASE("every field of an inode is either in the stream or known to be local") {
-  constexpr int kPortable = 27, kLocal = 23;
-  CHECK(pb::InodeRecord::descriptor()->field_count() == kPortable + kLocal);
+  const std::set<std::string> local = {"archive_bytes",
+                                       "awaits_relocation",
+                                       "change",
+                                       "data_generation",
+                                       "delegations",
+                                       "ia_bytes",
+                                       "idle_since_minute",
+                                       "incarnation",
+                                       "indexed",
+                                       "intent",
+                                       "kept",
+                                       "lap_ms",
+                                       "moved_early_minute",
+                                       "moving",
+                                       "punched",
+                                       "recall_stands",
+                                       "recall_until_ms",
+                                       "remover",
+                                       "returning",
+                                       "revoked_ms",
+                                       "space_used",
+                                       "storage_class",
+                                       "vacant_cookie"};
+  const auto* fields = pb::InodeRecord::descriptor();
+  for (int i = 0; i < fields->field_count(); ++i) {
+    const auto* field = fields->field(i);
+    const char* value = field->message_type() != nullptr             ? "{}"
+                        : field->cpp_type() == field->CPPTYPE_STRING ? "'x'"
+                                                                     : "1";
+    pb::InodeRecord record;
+    REQUIRE(google::protobuf::TextFormat::ParseFromString(field->name() + ": " + value, &record));
+    const bool is_streamed = metadata::PortableInode(kRootInode + 1, record).ByteSizeLong() > 0;
+    INFO(field->name());
+    CHECK(is_streamed != local.contains(field->name()));
+  }
 }
 
 TEST_CASE("mutated streams never crash the receiver or its later clients", "[model]") {
