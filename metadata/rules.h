@@ -18,8 +18,6 @@ namespace openefs::metadata {
 inline constexpr uint32_t kRulesFirst = 1;
 // RENAME moves no directory below more than 1,000 others (before: 16,384).
 inline constexpr uint32_t kRulesShallowRenames = 2;
-// CONDEMN_BLOBS: each group judges by its own time which blobs are garbage.
-inline constexpr uint32_t kRulesCondemnBlobs = 3;
 // The work of an entry is bounded (metadata/state/budget.h): what is long goes on in further
 // entries.
 inline constexpr uint32_t kRulesBoundedWork = 4;
@@ -38,8 +36,6 @@ inline constexpr uint32_t kRulesMovingPlaces = 4;
 // Who takes a data node out names the disk that was looked at, and may accept that files are lost.
 inline constexpr uint32_t kRulesNamedDisks = 5;
 
-// Records of the service around the file systems, and file systems that can be deleted.
-inline constexpr uint32_t kRulesRecords = 5;
 // LOOKUPP ends at the root of an export; owners of NFS clients may begin with their export's scope.
 inline constexpr uint32_t kRulesExports = 5;
 
@@ -88,8 +84,6 @@ inline constexpr uint32_t kRulesWholeDay = 12;
 inline constexpr uint32_t kRulesRevokedOpens = 12;
 // Each term skips the state ids that lost steps may have given out.
 inline constexpr uint32_t kRulesSkippedIds = 12;
-// OPEN and CLOSE of NFSv4.0 are answered from memory too.
-inline constexpr uint32_t kRulesUnloggedMinorZero = 12;
 
 // An owner of NFSv4.0 may skip the seqids of steps that were lost.
 inline constexpr uint32_t kRulesSkippedSeqids = 13;
@@ -194,30 +188,18 @@ inline constexpr uint32_t kRulesIncarnations = 29;
 inline constexpr uint32_t kRulesKeptQuotas = 29;
 // `.snapshot` omits snapshots in which the directory was out of reach (state/snapshot_ancestry.h).
 inline constexpr uint32_t kRulesSnapshotAncestry = 29;
-// No entry is applied differently, but front-ends honour EfsSettings.first_file_system_closed.
-inline constexpr uint32_t kRulesClosedFirstFileSystem = 29;
 // The system group stores an audit log.
 inline constexpr uint32_t kRulesAuditLog = 29;
 // File systems can have a file audit log.
 inline constexpr uint32_t kRulesFileAudit = 29;
-// No entry is applied differently, but API servers honour EfsFileSystem.deletion_protection.
-inline constexpr uint32_t kRulesDeletionProtection = 29;
 // A data node with slots gets another store only after a control node has checked every blob.
 inline constexpr uint32_t kRulesAdmittedDisks = 29;
-// Every leader passes requests for NFS probes on to the front-ends.
-inline constexpr uint32_t kRulesNfsProbes = 29;
-// No entry is applied differently, but leaders list clients and what they hold.
-inline constexpr uint32_t kRulesListedHolders = 29;
 // A data node that other zones cannot reach may stay up for the One Zone groups of its own.
 inline constexpr uint32_t kRulesUpInOwnZone = 29;
-// No entry is applied differently, but all control nodes and front-ends heed maintenance.
-inline constexpr uint32_t kRulesMaintenance = 29;
 // No entry is applied differently, but all front-ends serve RPC-with-TLS (RFC 9289).
 inline constexpr uint32_t kRulesRpcWithTls = 29;
 // A placement group of three copies may begin with one or two, and gain the others by moves.
 inline constexpr uint32_t kRulesShortGroups = 29;
-// Leaders answer some OPENs and CLOSEs before a majority holds them (service/early_answer.h).
-inline constexpr uint32_t kRulesEarlyAnswers = 29;
 // The system group logs which rows of the cluster state each epoch changes.
 inline constexpr uint32_t kRulesEpochLog = 29;
 // Pools gain generations of placement groups, and control nodes part disks that share too many.
@@ -256,21 +238,10 @@ inline constexpr uint32_t kRulesOldOpenLocks = 30;
 inline constexpr uint32_t kRulesResentRows = 30;
 // A change stream's small extents may arrive as packs.
 inline constexpr uint32_t kRulesPackedTransfers = 30;
-// Control nodes send notices, and rewrap their settings when the root key is rotated.
-inline constexpr uint32_t kRulesNotices = 30;
-// A zone's range of mount target addresses can be replaced, or declared as routed.
-inline constexpr uint32_t kRulesChangedSubnets = 30;
 // A file system's record has the time of its last migration, which paces automatic ones.
 inline constexpr uint32_t kRulesTimedMigrations = 30;
 // Cold blobs may be objects in a bucket, and files may move there early.
 inline constexpr uint32_t kRulesBucket = 30;
-// Zones may have IPv6 ranges, and mount targets IPv6 addresses.
-inline constexpr uint32_t kRulesIpv6 = 30;
-// No entry is applied differently, but credentials may have more than 16 groups, and control nodes
-// apply default quotas.
-inline constexpr uint32_t kRulesHomeDirectories = 30;
-// No entry is applied differently, but control nodes replicate to other accounts that consent.
-inline constexpr uint32_t kRulesConsentedReplicas = 30;
 // Reads of a replica count for its life cycle, and its files change their class during a sync too.
 inline constexpr uint32_t kRulesTieredReplicas = 30;
 

@@ -316,29 +316,6 @@ const std::array<Key, 53>& Keys() {
   return *keys;
 }
 
-// Whether release 4417d8a knew the key under this name.
-bool IsLegacyKey(const std::string& name) {
-  static const auto* keys = new std::set<std::string>{"cluster_id",
-                                                      "az",
-                                                      "metadata_nodes",
-                                                      "metrics_listen",
-                                                      "log_level",
-                                                      "node_id",
-                                                      "data_dir",
-                                                      "rpc_listen",
-                                                      "rpc_advertise",
-                                                      "nfs_listen",
-                                                      "nfs_port",
-                                                      "read_cache_bytes",
-                                                      "tcp_congestion_control",
-                                                      "lease_seconds",
-                                                      "read_leases",
-                                                      "metadata_cache_bytes",
-                                                      "segment_bytes",
-                                                      "reserve_bytes"};
-  return keys->contains(name);
-}
-
 const Key* FindKey(const std::string& name) {
   for (const Key& key : Keys()) {
     if (key.name == name) return &key;
@@ -349,7 +326,6 @@ const Key* FindKey(const std::string& name) {
 absl::Status ReadKeys(const YAML::Node& root, RoleConfig& config) {
   if (!root.IsMap()) return ConfigError(root, "must be a map of keys");
   std::set<std::string> seen;
-  config.is_legacy = true;
   for (const auto& field : root) {
     const std::string name = field.first.IsScalar() ? PresentKeyName(field.first.Scalar()) : "";
     const Key* key = FindKey(name);
@@ -357,7 +333,6 @@ absl::Status ReadKeys(const YAML::Node& root, RoleConfig& config) {
     if (!seen.insert(name).second) return ConfigError(field.first, absl::StrCat(name, ": twice"));
     if (field.second.IsNull())
       return ConfigError(field.first, absl::StrCat(name, ": has no value"));
-    if (!IsLegacyKey(field.first.Scalar())) config.is_legacy = false;
     const absl::Status read = key->read(field.second, config);
     if (!read.ok()) return ConfigError(read, absl::StrCat(name, ": "));
   }

@@ -120,9 +120,6 @@ struct RoleConfig {
   uint64_t reserve_bytes = uint64_t{256} << 20;  // free space that is never used
 
   std::string path;  // not a key: the file that was read; empty: none was
-
-  // Not a key: release 4417d8a, which had no encryption, would accept the file.
-  bool is_legacy = false;
 };
 
 inline constexpr size_t kMaxMetadataNodes = 9;  // three per AZ: more makes every commit slower

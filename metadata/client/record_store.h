@@ -41,8 +41,7 @@ class RecordChange {
   pb::ChangeRecords operation_;
 };
 
-// Blocking; any thread. Statuses are those of MetadataClient::Execute. At feature version 1 records
-// read as absent, and a change is refused (NeedsUpgrade in refusal.h).
+// Blocking; any thread. Statuses are those of MetadataClient::Execute.
 class RecordStore {
  public:
   // As soon as `signal` says so, calls end as after Stop.

@@ -41,8 +41,7 @@ class RecordWatcher {
   // Asks again within kPollMs even if nothing changes, so that heard_ms advances. Any thread.
   void Refresh() { wants_refresh_ = true; }
 
-  // Whether it has them all, and `on_answer` has heard of them. A cluster whose rules are older
-  // than records has none.
+  // Whether it has them all, and `on_answer` has heard of them.
   bool complete() const { return complete_; }
 
   // Whether it has not known all for so long: what it has may be out of date. Any thread.

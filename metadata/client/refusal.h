@@ -26,9 +26,6 @@ std::optional<pb::FsError> RefusalOf(const absl::Status& status);
 
 bool IsRefusedWith(const absl::Status& status, std::initializer_list<pb::FsError> errors);
 
-// The group's feature version is older than the operation.
-inline bool NeedsUpgrade(const absl::Status& status) { return RefusalOf(status) == pb::FS_NOTSUPP; }
-
 // The file, a directory on the way to it, or its file system does not exist.
 inline bool IsMissingFile(const absl::Status& status) {
   return IsRefusedWith(status, {pb::FS_NOENT, pb::FS_NOTDIR, pb::FS_STALE});

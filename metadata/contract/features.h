@@ -32,8 +32,6 @@ inline constexpr Feature kMountTargetsOfCopies = {kRulesTwoDiskCommits,
 // message tells users what to do.
 absl::Status RequireFeature(const Feature& feature, uint32_t reached);
 
-constexpr bool HasInodeLeases(uint32_t rules) { return rules >= kRulesInodeLeases; }
-
 // What front-ends and holders of job leases say of their build (`known_rules`). The first builds
 // with placed groups say 1, and earlier ones 0.
 inline constexpr uint32_t kKnownRules = kNewestRules;

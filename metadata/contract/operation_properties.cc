@@ -119,7 +119,6 @@ constexpr auto kPropertyRows = std::to_array<OperationProperties>({
   {kPollLock,           kOwn,   kReads,   kLoad, kSlot,   kSame,   kLong,  kMinds,  kFront,   NoFs},
 
   // Leased inodes.
-  {kCheckOpen,          kHost,  kReads,   kLoad, kSlot,   kSame,   kSmall, kBlind,  kFront,   NoFs},
   // Its sequence number finds a repeat; a second holder expires unused.
   {kChangeLeases,       kOwn,   kRepeats, kLoad, kGroup,  kSame,   kLong,  kBlind,  kFront,   NoFs},
   {kWatchLeases,        kOwn,   kReads,   kLoad, kSlot,   kSame,   kSmall, kBlind,  kFront,   NoFs},

@@ -2,8 +2,7 @@
 // recall concerns. The others are *lost* if it expires: nobody knows them, so every file that it
 // held may be open.
 //
-// Only front-ends of release 0.2.0 make such opens. This code serves them during an upgrade, and
-// replays their logs.
+// Only front-ends of release 0.2.0 made such opens. This code replays their logs.
 #pragma once
 
 #include "metadata/state/context.h"

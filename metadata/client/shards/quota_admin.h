@@ -43,7 +43,6 @@ struct QuotaPage {
 
 // Blocking; one thread at a time.
 //   NOT_FOUND            The file system or the directory does not exist.
-//   UNIMPLEMENTED        The cluster's feature version has no quotas.
 //   FAILED_PRECONDITION  It is a replica, or has too many quotas. The message is for users.
 //   UNAVAILABLE          A shard did not answer in time, or a snapshot or a restore is in the way.
 class QuotaAdmin {

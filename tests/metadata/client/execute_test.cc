@@ -31,7 +31,6 @@ TEST_CASE("execute: every refusal carries its error, and none looks like a missi
     const auto error = static_cast<pb::FsError>(number);
     const absl::Status status = Execute(client, number, {}).status();
     CHECK(RefusalOf(status) == error);
-    CHECK(NeedsUpgrade(status) == (error == pb::FS_NOTSUPP));
     CHECK(status.code() == (error == pb::FS_NOTSUPP ? absl::StatusCode::kUnimplemented
                                                     : absl::StatusCode::kFailedPrecondition));
   }
@@ -42,7 +41,6 @@ TEST_CASE("execute: a status code alone is no refusal") {
        {absl::OkStatus(), absl::FailedPreconditionError("refused: FS_NOENT"),
         absl::NotFoundError(""), absl::UnimplementedError("")}) {
     CHECK_FALSE(RefusalOf(status).has_value());
-    CHECK_FALSE(NeedsUpgrade(status));
     CHECK_FALSE(IsMissingFile(status));
     CHECK(ExplainRefusal(status, [](pb::FsError) { return absl::InternalError(""); }) == status);
   }
