@@ -43,7 +43,8 @@ class FifthRelease(releases_test.FourthRelease):
     def test_its_fields_keep_their_numbers_and_types(self):
         recorded = set((HERE / self.release / "fields.txt").read_text().splitlines())
         self.assertIn("InodeRecord 131 uint64", recorded)
-        self.assertEqual(recorded - stored_fields.fields(SOURCE), set())
+        never_stored = {"Operation 58 CheckOpen", "CheckOpen 1 Open.Claim", "CheckOpen 2 bytes"}  # a read; its number is reserved
+        self.assertEqual(recorded - stored_fields.fields(SOURCE), never_stored)
 
     def check_refusals_before_upgrade(self, manifest):
         self.assert_refused("`openefs cluster upgrade` first", "fs", "update", manifest["mounts"][0]["id"],
