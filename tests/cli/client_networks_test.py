@@ -39,7 +39,11 @@ class ClientNetworks(unittest.TestCase):
         self.name_networks("hosts")
 
     def name_networks(self, networks):
-        return self.dev.command("cluster", "set", "--client-networks", networks)
+        """Once the hosts' networks were left out, the front-end reports them anew."""
+        def look():
+            said = self.dev.command("cluster", "set", "--client-networks", networks)
+            return "so far" not in said and said
+        return wait_for(look, "the front-end has reported its networks", 30)
 
     def new(self, *options):
         return self.dev.dual_stack(self.dev.json("fs", "create", "--no-mount-targets", *options)["FileSystemId"])
