@@ -42,10 +42,6 @@ inline constexpr uint32_t kRulesExports = 5;
 // Clients of NFSv4.0, with their owners' sequences and replay keys.
 inline constexpr uint32_t kRulesMinorZero = 6;
 
-// Leaders answer OPEN and CLOSE from memory, and entries bring what came of it
-// (metadata/service/unlogged_rows.h).
-inline constexpr uint32_t kRulesUnlogged = 6;
-
 // A client that is new opens files once it has said that it reclaims nothing.
 inline constexpr uint32_t kRulesReclaimFirst = 6;
 

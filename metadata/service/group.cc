@@ -8,12 +8,14 @@
 #include "common/log.h"
 #include "metadata/contract/client_id.h"
 #include "metadata/contract/mutations.h"
+#include "metadata/contract/served_rules.h"
 #include "metadata/ops/driver/segment.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/service/condemned_store.h"
 #include "metadata/service/growth.h"
 #include "metadata/service/request_check.h"
+#include "metadata/service/upgrade_gate.h"
 
 namespace openefs::metadata {
 namespace {
@@ -150,6 +152,8 @@ void Group::OnDifference(const StateVerdict& verdict) {
 void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
   if (request->has_leased_read()) return ReadUnderLease(std::move(request), std::move(done));
   if (!leading_.load(std::memory_order_acquire)) return done(NotLeader());
+  if (auto answer = AnswerAtUpgradeGate(*request, machine_.rules()))
+    return done(*std::move(answer));
   if (NeedsNewerRules(*request, machine_.rules())) return done(OneResult(pb::FS_NOTSUPP));
   if (const std::optional<Topic> topic = PolledTopic(*request)) {
     return LongPoll(*topic, std::move(request), std::move(done));
@@ -436,6 +440,8 @@ void Group::Tend(size_t sharing) {
   if (!leading) return;
   ShowDelegations(*machine_.Snapshot());
   if (unlogged_.IsDue()) LogSteps();
+  // No client can renew its lease at the gate.
+  if (machine_.rules() < kOldestServedRules) GrantLeases(*machine_.Snapshot(), std::nullopt);
   ExpireOverdue();
   limit_watch_.Look(Transaction(machine_.Snapshot()), NowMs());
   if (roster_ == nullptr) return;

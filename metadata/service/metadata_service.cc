@@ -18,13 +18,13 @@
 #include "common/store_directory.h"
 #include "common/worker_pool.h"
 #include "metadata/cache/row_cache.h"
+#include "metadata/contract/served_rules.h"
 #include "metadata/kv/rocks_kv.h"
 #include "metadata/kv/rocks_store.h"
 #include "metadata/mirror/disk_survey.h"
 #include "metadata/mirror/mirror.h"
 #include "metadata/mirror/restore_store.h"
 #include "metadata/mirror/witness.h"
-#include "metadata/rules.h"
 #include "metadata/service/clock_watch.h"
 #include "metadata/service/condemned_store.h"
 #include "metadata/service/group.h"
@@ -400,7 +400,7 @@ class Service final : public MetadataService {
   // Where the local replica lags, control raises the group before use (groups/prepare_group.h).
   std::function<uint32_t()> FirstRulesOf(GroupId group) const {
     if (!IsPlacedGroup(group)) return nullptr;
-    return [this] { return std::max(SystemRules(), kRulesPlacedGroups); };
+    return [this] { return std::max(SystemRules(), kOldestServedRules); };
   }
   uint32_t SystemRules() const {
     const Group* const system = groups_.Find(kSystemGroup);

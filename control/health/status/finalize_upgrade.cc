@@ -11,6 +11,7 @@
 #include "control/health/status/observer.h"
 #include "control/health/status/upgrade_progress.h"
 #include "metadata/contract/features.h"
+#include "metadata/contract/served_rules.h"
 
 namespace openefs::control {
 namespace {
@@ -25,7 +26,7 @@ class FinalizeUpgradeJob final : public Job {
  public:
   explicit FinalizeUpgradeJob(ConnectReplicas connect) : connect_(std::move(connect)) {}
 
-  const char* name() const override { return "finalize_upgrade"; }
+  const char* name() const override { return metadata::kFinalizeUpgradeJob; }
   int64_t interval_ms() const override { return ScaledWaitMs(kFinalizeIntervalMs); }
   int64_t idle_interval_ms() const override { return kFinalizedIntervalMs; }
 

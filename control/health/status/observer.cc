@@ -20,6 +20,7 @@
 #include "control/file_systems/replication/lag.h"
 #include "control/health/status/front_end_list.h"
 #include "control/health/status/mount_checks.h"
+#include "metadata/contract/served_rules.h"
 #include "metadata/secrets/notice_settings_record.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
@@ -182,7 +183,8 @@ absl::Status ReadPlainRequest(metadata::RecordStore& records, Observation& seen)
 
 // A probe needs a cluster that stores files, and it commits in the first namespace group.
 bool CanProbe(const Observation& seen) {
-  return !seen.state.map().placement_groups().empty() && seen.missing_hosts.empty() &&
+  return seen.state.rules() >= metadata::kOldestServedRules &&
+         !seen.state.map().placement_groups().empty() && seen.missing_hosts.empty() &&
          seen.leaders.contains(kSystemGroup) && seen.leaders.contains(kFirstNamespaceGroup);
 }
 

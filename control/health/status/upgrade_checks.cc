@@ -7,6 +7,7 @@
 #include "control/health/status/health_checks.h"
 #include "control/health/status/phrases.h"
 #include "control/health/status/upgrade_progress.h"
+#include "metadata/contract/served_rules.h"
 
 namespace openefs::control {
 namespace {
@@ -42,9 +43,11 @@ void HealthChecks::CheckUpgrade() {
                   {"rm " + AsShellWord(first.file),
                    absl::StrCat("on ", first.host, ", unless you want to keep the way back")});
   }
-  std::string text =
-      absl::StrCat("The upgrade from feature version ", progress.reached, " to ", progress.target,
-                   " is not finalized, so not all of its fixes are in effect.");
+  const bool serves = progress.reached >= metadata::kOldestServedRules;
+  std::string text = absl::StrCat(
+      "The upgrade from feature version ", progress.reached, " to ", progress.target,
+      " is not finalized, so ",
+      serves ? "not all of its fixes are in effect." : "clients, the API and all jobs wait.");
   const bool is_held = !progress.holds.empty() && !progress.is_half_finalized;
   const std::string awaited = AwaitedText(progress);
   if (!awaited.empty()) absl::StrAppend(&text, " It waits for ", awaited, ".");
@@ -62,7 +65,11 @@ void HealthChecks::CheckUpgrade() {
   } else if (awaited.empty()) {
     remedy = {"openefs cluster upgrade", "to finalize now; you cannot downgrade afterwards"};
   }
-  Degrade(std::move(text), std::move(remedy));
+  if (serves) return Degrade(std::move(text), std::move(remedy));
+  if (progress.lacks_metadata_node) {
+    text += " Remove a metadata node that is lost for good with `openefs cluster remove-replica`.";
+  }
+  Add(Health::kUnavailable, DataSafety::kUnknown, std::move(text), std::move(remedy));
 }
 
 }  // namespace openefs::control

@@ -60,6 +60,7 @@ void FindSilent(const Observation& seen, UpgradeProgress& progress) {
   for (const auto& [id, leader] : seen.leaders) metadata_nodes.merge(MembersOf(leader));
   std::erase_if(metadata_nodes, [&](NodeId id) { return seen.metadata_nodes.contains(id); });
   NameNodes("metadata node", metadata_nodes, progress.silent);
+  progress.lacks_metadata_node = !metadata_nodes.empty();
   std::set<NodeId> data_nodes;
   for (const pb::DataNode& node : seen.state.map().data_nodes()) {
     const bool is_lost =

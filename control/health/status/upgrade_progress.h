@@ -23,6 +23,7 @@ struct UpgradeProgress {
   // For people: "metadata nodes 2, 3".
   std::vector<std::string> outdated;  // they run an older program
   std::vector<std::string> silent;    // their program is unknown
+  bool lacks_metadata_node = false;   // one of the silent
   std::string halted_restart;
   // The leader of the system group is so new that it may not have heard all stateless nodes.
   bool is_leader_new = false;
