@@ -27,7 +27,7 @@ file(CONFIGURE OUTPUT ${made}/release CONTENT "version=${PROJECT_VERSION}\nmachi
 
 install(PROGRAMS $<TARGET_FILE:openefs_bundled> DESTINATION openefs/bin)
 install(PROGRAMS ${deploy}/package/openefs ${deploy}/package/install ${deploy}/package/uninstall DESTINATION openefs)
-install(PROGRAMS ${deploy}/package/after-install DESTINATION openefs/libexec)
+install(PROGRAMS ${deploy}/package/preinst ${deploy}/package/after-install DESTINATION openefs/libexec)
 install(FILES ${made}/release DESTINATION openefs)
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION openefs/licenses RENAME openefs)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/control/api/console/vendor/licenses/ DESTINATION openefs/licenses/console)

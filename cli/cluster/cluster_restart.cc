@@ -108,6 +108,9 @@ absl::Status Restart(const RestartOptions& options) {
     if (!fit.ok()) return fit;
   }
   const std::string config = SpeakerConfig(options.host.config_dir, all->back());
+  const auto nodes = ConnectToReplicas({.config = config});
+  if (!nodes.ok()) return nodes.status();
+  OPENEFS_RETURN_IF_ERROR(control::CheckUpgradeMayRoll(nodes->nodes()));
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = config});
   if (!cluster.ok()) return cluster.status();
   const auto turn =

@@ -22,6 +22,14 @@ OrderWithRequires: systemd
 "%{openefs_release}/install" --root "%{buildroot}"
 
 # Lua is built into rpm, so the package also installs into a root without a shell. arg[2] counts the installed versions.
+%pre -p <lua>
+if posix.access("/bin/sh", "x") then
+  local done = os.execute([==[
+%include %{openefs_release}/libexec/preinst
+]==])
+  if done ~= true and done ~= 0 then error("the running roles forbid this upgrade") end
+end
+
 %post -p <lua>
 if posix.access("/bin/sh", "x") then
   local done = os.execute("/opt/openefs/libexec/after-install" .. (tonumber(arg[2]) > 1 and " upgrade" or ""))

@@ -18,6 +18,7 @@
 #include "control/cluster/enrolment/enrol_by_root_key.h"
 #include "control/cluster/nodes/metadata_nodes.h"
 #include "host/connection/metadata_members.h"
+#include "host/kubernetes/visitor.h"
 #include "host/setup/addresses.h"
 
 namespace openefs {
@@ -25,8 +26,6 @@ namespace {
 
 constexpr size_t kPodClusterIdBytes = 16;
 constexpr int64_t kPodCallMs = 10'000;
-// It serves for one enrolment. The rest is a margin for wrong clocks.
-constexpr int64_t kVisitorCertificateSeconds = 3'600;
 constexpr Role kFirstPodRoles[] = {Role::kFrontend, Role::kControl, Role::kMetadata};
 
 int64_t InSeconds(int64_t seconds) { return SystemClock::Get()->WallMs() / 1'000 + seconds; }
@@ -45,28 +44,12 @@ absl::Status StoreFirstRoles(const PodOptions& options, const std::string& zone,
   return absl::OkStatus();
 }
 
-// A control node without an id. `directory` holds its certificate while it is in use.
-absl::StatusOr<calls::SecurityPtr> MakeVisitor(const tls::Credential& authority,
-                                               const ClusterRecord& record, const std::string& zone,
-                                               const std::string& directory) {
-  OPENEFS_ASSIGN_OR_RETURN(
-      const std::string credential,
-      tls::MakeRoleCredential(authority, {record.cluster_id, zone, Role::kControl},
-                              InSeconds(kVisitorCertificateSeconds)));
-  const std::string own = directory + "/control.pem";
-  const std::string ca = directory + "/ca.pem";
-  OPENEFS_RETURN_IF_ERROR(control::WriteCertificateFile(own, credential));
-  OPENEFS_RETURN_IF_ERROR(control::WriteCertificateFile(ca, authority.certificate));
-  return calls::LoadSecurity({own, own, ca});
-}
-
 absl::StatusOr<std::vector<MetadataNodeConfig>> AskOtherPods(const PodOptions& options,
                                                              const ClusterRecord& record,
                                                              const calls::SecurityPtr& security) {
   for (const auto& [pod, zone] : record.zones) {
     if (pod == options.pod) continue;
-    const auto status = control::AskMetadataNode(
-        *calls::MakeChannel(HostPort(pod, kMetadataPort), nullptr, {security}));
+    const auto status = AskPod(pod, security);
     if (status.ok() && status->formed()) return ListMembers(*status);
   }
   return absl::UnavailableError(absl::StrCat(

@@ -10,6 +10,7 @@
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "common/tls/authority.h"
+#include "control/cluster/nodes/readiness.h"
 #include "host/kubernetes/pod_roles.h"
 #include "host/kubernetes/volume_class.h"
 
@@ -28,6 +29,8 @@ absl::Status ProvideKeysAndRecord(KubernetesClient& api, const SetUpOptions& opt
   OPENEFS_ASSIGN_OR_RETURN(const SealingKey root_key,
                            ProvideSecrets(api, options.name, secrets,
                                           has_volumes || !before.cluster_id.empty(), remarks));
+  OPENEFS_ASSIGN_OR_RETURN(const auto running, options.ask_pods(before, root_key));
+  OPENEFS_RETURN_IF_ERROR(control::CheckUpgradeMayRoll(running));
   // The driver's pods cannot start without the authority, which follows from the root key.
   OPENEFS_ASSIGN_OR_RETURN(const tls::Credential authority, tls::AuthorityOf(root_key));
   const auto with_authority = [&](ClusterRecord& record) {

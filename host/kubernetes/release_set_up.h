@@ -2,6 +2,7 @@
 // data.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 
@@ -10,6 +11,7 @@
 #include "host/kubernetes/block_volumes.h"
 #include "host/kubernetes/pod_places.h"
 #include "host/kubernetes/release_secrets.h"
+#include "host/kubernetes/visitor.h"
 
 namespace openefs {
 
@@ -21,6 +23,7 @@ struct SetUpOptions {
   BlockVolumeOptions volumes;
   SecretOptions secrets;
   std::map<std::string, std::string> settings;  // by role
+  std::function<decltype(AskRunningPods)> ask_pods = AskRunningPods;
 };
 
 // It runs before each installation and upgrade, and can be repeated.

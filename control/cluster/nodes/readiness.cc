@@ -1,7 +1,11 @@
 #include "control/cluster/nodes/readiness.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "control/cluster/placement/fragment_places.h"
+#include "metadata/contract/features.h"
+#include "metadata/contract/served_rules.h"
 
 namespace openefs::control {
 
@@ -15,6 +19,29 @@ absl::Status CheckReplicaMayRestart(const MetadataAnswers& answers, NodeId node)
     if (!outlook.cause.empty()) return NoQuorumWithout(node, outlook);
   }
   return absl::OkStatus();
+}
+
+absl::Status CheckUpgradeMayRoll(const MetadataAnswers& answers) {
+  uint32_t oldest_program = metadata::kKnownRules;
+  std::map<GroupId, uint32_t> versions;
+  for (const auto& [id, node] : answers) {
+    oldest_program = std::min(oldest_program, node.max_rules());
+    for (const pb::MetadataNodeStatus::Group& replica : node.groups()) {
+      if (replica.time_ms() == 0) continue;  // it has applied nothing yet
+      versions[replica.group()] = std::max(versions[replica.group()], replica.rules());
+    }
+  }
+  if (oldest_program < metadata::kOldestServedRules) {
+    return absl::FailedPreconditionError(
+        "the cluster runs a release before 0.3.0, from which there is no rolling upgrade. Nothing "
+        "was restarted. Stop the roles on all hosts first (docs/operators/upgrading.md)");
+  }
+  const bool are_served = std::ranges::all_of(
+      versions, [](const auto& each) { return each.second >= metadata::kOldestServedRules; });
+  if (are_served || oldest_program == metadata::kKnownRules) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the upgrade to 0.3.0 is not finalized, so this program would serve nobody. Nothing was "
+      "restarted. Run `openefs cluster upgrade` first");
 }
 
 absl::Status CheckDataNodesAreUp(const pb::ClusterMap& map, const char* advice, NodeId except) {

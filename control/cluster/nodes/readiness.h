@@ -14,6 +14,8 @@ absl::Status CheckReplicasServe(const MetadataNodes& nodes);
 // Before a metadata node is restarted. A group of fewer than three voters has to wait for that in
 // any case, so it forbids nothing.
 absl::Status CheckReplicaMayRestart(const MetadataAnswers& answers, NodeId node);
+// Before the first role gets this program: the cluster would go on serving under it.
+absl::Status CheckUpgradeMayRoll(const MetadataAnswers& answers);
 // No data node is down, but for `except`. `advice` ends the line.
 absl::Status CheckDataNodesAreUp(const pb::ClusterMap& map, const char* advice = "",
                                  NodeId except = 0);

@@ -27,6 +27,7 @@ struct Release {
     options.secrets.root_key = "key";
     options.secrets.generates_root_key = true;
     options.secrets.copy_namespace = "safe";
+    options.ask_pods = [this](const ClusterRecord&, const SealingKey&) { return running; };
   }
 
   absl::Status SetUp() { return SetUpRelease(options, kubernetes.client(), remarks); }
@@ -54,6 +55,7 @@ struct Release {
   }
 
   KubernetesServer kubernetes;
+  control::MetadataAnswers running;
   SetUpOptions options;
   RecordedRemarks remarks;
 };
@@ -108,6 +110,15 @@ TEST_CASE("release set-up: a repeat keeps the root key, and each pod's node and 
   CHECK_THAT(release.remarks.said,
              Catch::VectorContains(std::string("efs-1 runs on n2, in zone n2")));
   CHECK(ReadClusterRecord(release.kubernetes.client(), "efs")->zones.at("efs-1") == "n2");
+}
+
+TEST_CASE("release set-up: pods of a release before 0.3.0 must stop first") {
+  Release release;
+  release.Install();
+  release.running[1].set_max_rules(29);
+  release.CheckRefused("no rolling upgrade");
+  release.running.clear();
+  CHECK(release.SetUp() == absl::OkStatus());
 }
 
 TEST_CASE("release set-up: values that would part a pod from its data change nothing") {
