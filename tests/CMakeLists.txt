@@ -178,10 +178,8 @@ long_test("s3: wrong servers in place of SeaweedFS" ${CMAKE_CURRENT_SOURCE_DIR}/
   ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/wrong_server_test.py $<TARGET_FILE:openefs> SwapsOnSeaweedFs)
 long_test("s3: a large import on one host" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_import_test.py $<TARGET_FILE:openefs> OneHost)
 long_test("s3: a large import on three hosts" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_import_test.py $<TARGET_FILE:openefs> ThreeHosts)
-foreach(release dfcfc7c9 7d5d84a7 373c7fd2 9d6fe1e5)
-  long_test("upgrade: rolling from ${release}" ${CMAKE_CURRENT_SOURCE_DIR}/releases/rolling_upgrade ${release} $<TARGET_FILE:openefs>)
-endforeach()
-long_test("upgrade: peers on 7d5d84a7" ${CMAKE_CURRENT_SOURCE_DIR}/releases/mixed_peers $<TARGET_FILE:openefs>)
+long_test("upgrade: rolling from 0.3.0" ${CMAKE_CURRENT_SOURCE_DIR}/releases/rolling_upgrade $<TARGET_FILE:openefs>)
+long_test("upgrade: peers on 0.3.0" ${CMAKE_CURRENT_SOURCE_DIR}/releases/mixed_peers $<TARGET_FILE:openefs>)
 
 # The program itself, from outside. With -v, unittest names the cases that it skips.
 function(openefs_cli_test name timeout)

@@ -36,7 +36,7 @@ RELEASE_CHECK = [
     Part("manual", 7, "./do test-long runbooks -R manual_commands"),
     Part("ageing", 5, "./do test-long ageing --minutes 0 --no-space-checks --seed {seed}"
                       " --faults kill-leader lost-data-disk partial-partition bucket-down"),
-    Part("upgrade", 13, "./do test-long upgrade -R 'rolling from 9d6fe1e5'"),
+    Part("upgrade", 13, "./do test-long upgrade -R 'rolling from'"),
     Part("fuzz", 25, "./do fuzz 30"),
     Part("asan", 20, "./do test-long asan"),
 ]

@@ -3,8 +3,7 @@
 
 usage: formats_test.py BUILD_DIRECTORY OPENEFS_BINARY [CASE...]
 
-The systems are made once, in build/roots. The package of 7d5d84a7 is built from git history, which needs Debian 12, unless
-OPENEFS_OLD_DEB names it.
+The systems are made once, in build/roots. The packages of earlier releases are built from git history, which needs Debian 12.
 """
 
 import ctypes
@@ -13,7 +12,6 @@ import gzip
 import json
 import os
 import pathlib
-import runpy
 import socketserver
 import subprocess
 import sys
@@ -34,6 +32,7 @@ import package_test
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(SOURCE / "tests/backup"), str(SOURCE / "tests/releases")]
 import s3_servers  # noqa: E402
+from build_release import pack_release  # noqa: E402
 
 STORE_NAME = "store.openefs.test"
 WRITE, READ = "seq 10 >small; seq 500000 >large; sync small large", "seq 10 | cmp - small; seq 500000 | cmp - large"
@@ -58,16 +57,6 @@ def system(suite, *packages):
 def debian_13():
     """With a configuration of a newer OpenSSL, and name service modules for a newer C library."""
     return system("trixie", "openssl", "libnss-myhostname", "libnss-resolve", "libnss-systemd", "rpm")
-
-
-def old_package():
-    if "OPENEFS_OLD_DEB" in os.environ:
-        return os.environ["OPENEFS_OLD_DEB"]
-    build = runpy.run_path(str(SOURCE / "tests/releases/rolling_upgrade"))["build_release"]("7d5d84a7").parents[1]
-    if not any(build.glob("openefs_*.deb")):
-        lab.run("cmake", "--build", str(build), "--target", "openefs_package_files", timeout=900)
-        lab.run("cpack", cwd=build, timeout=900)
-    return str(next(build.glob("openefs_*.deb")))
 
 
 def own_version():
@@ -215,8 +204,8 @@ class Installed(package_test.HostsCase):
         self.lab = lab.Hosts(root)
         self.addCleanup(self.lab.close)
         first, *others = hosts = [self.lab.add(package) for package in packages]
-        join = self.tell(first.run("openefs", "cluster", "init", "--az", first.zone, check=False), first).split()[:-1]
-        joining = [subprocess.Popen(host.command(*join, host.zone), stdout=subprocess.DEVNULL) for host in others]
+        join = self.tell(first.run("openefs", "cluster", "init", "--az", first.zone, check=False), first)
+        joining = [subprocess.Popen(host.command("sh", "-c", join.replace("--az AZ", "--az " + host.zone)), stdout=subprocess.DEVNULL) for host in others]
         for host, process in zip(others, joining):
             self.assertEqual(process.wait(lab.PATIENCE_S), 0, host.log())
         lab.wait_for(lambda: [len(group.get("voters", [])) for group in self.status(first).get("groups", [])] == [3, 3], "three replicas")
@@ -250,21 +239,43 @@ class Installed(package_test.HostsCase):
             self.assertEqual(host.run("find", "/opt", "/usr", "-name", "openefs*", check=False).stdout, "")
             host.run("ls", "/etc/openefs/root-key", "/etc/openefs/metadata.yaml", "/var/lib/openefs/metadata")
 
-    def test_the_deb_upgrades_a_running_7d5d84a7(self):
-        old = old_package()
-        needed = [each.split()[0] for each in lab.run("dpkg-deb", "--field", old, "Depends").stdout.split(",")]
-        hosts = self.make_cluster(system("bookworm", *needed), [old] * 3)
+    def await_finalized(self, host):
+        lab.wait_for(lambda: min(group.get("rules", 0) for group in self.status(host).get("groups", [{}])) > 30, "the upgrade is finalized")
+
+    def test_a_running_0_2_0_refuses_each_format_and_upgrades_with_a_stop(self):
+        kinds = "deb", "rpm", "tar"
+        hosts = self.make_cluster(system("bookworm", "rpm"), [pack_release("373c7fd2", kind) for kind in kinds])
+        with self.writing(hosts[0]):
+            for host, kind in zip(hosts, kinds):
+                before = self.pids(host)
+                with self.assertRaisesRegex(AssertionError, "no rolling upgrade"):
+                    host.install(packed(kind))
+                self.assertEqual(host.run("openefs", "--version").stdout, "openefs 0.2.0\n")
+                host.copy(package_test.OPENEFS, "/var/tmp/new")
+                host.run("chmod", "+x", "/var/tmp/new")
+                self.assertIn("no rolling upgrade", host.run("/var/tmp/new", "cluster", "restart", check=False).stderr)
+                self.assertEqual(self.pids(host), before)
+        with self.writing(hosts[0]):
+            for host in hosts:
+                host.run("systemctl", "stop", "openefs.target", *package_test.UNITS)
+            for host, kind in zip(hosts, kinds):
+                host.install(packed(kind))
+                host.run("systemctl", "start", "openefs.target")
+            self.await_finalized(hosts[0])
+        self.in_guest(hosts[1], READ)
+
+    def test_the_deb_upgrades_a_running_0_3_0(self):
+        old = pack_release("9d6fe1e5", "deb")
+        hosts = self.make_cluster(system("bookworm", "rpm"), [old] * 3)
         with self.writing(hosts[0]):
             self.replace(hosts[2], packed("deb"))
-            self.await_versions(hosts[2], {"0.1.0": [2, 2, 2], own_version(): [1, 1, 1]})
             self.replace(hosts[2], old)  # the way back is open until the upgrade is finalized
             for host in hosts:
                 self.replace(host, packed("deb"))
             self.await_versions(hosts[0], {own_version(): [3, 3, 3]})
-            lab.wait_for(lambda: min(group.get("rules", 0) for group in self.status(hosts[0]).get("groups", [{}])) > 28, "the upgrade is finalized")
+            self.await_finalized(hosts[0])
 
-        # As after `apt autoremove` and a reboot.
-        hosts[1].run("dpkg", "--purge", "--force-depends", *(name for name in needed if name.startswith(("librocksdb", "libgrpc"))))
+        # As after a reboot.
         hosts[1].run("systemctl", "stop", "openefs.target", *package_test.UNITS)
         hosts[1].run("systemctl", "daemon-reexec")
         hosts[1].run("systemctl", "start", "openefs.target")

@@ -35,13 +35,17 @@ def run_tests():
     unittest.main(module="__main__", verbosity=2)
 
 
-def start_role(program, role, config, log_path, **variables):
+def start(command, log_path, cwd=None, **variables):
     """Returns the process, which ends with the calling thread at the latest."""
     with open(log_path, "a") as log:
         # Linux shares the processors between sessions. In the test's session all roles together would get as much
         # as one process of another test's cluster, and time out.
-        return subprocess.Popen(["setpriv", "--pdeathsig", "KILL", program, role, "--config", config],
+        return subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *map(str, command)], cwd=cwd,
                                 env={**os.environ, **variables}, stdout=log, stderr=log, start_new_session=True)
+
+
+def start_role(program, role, config, log_path, **variables):
+    return start([program, role, "--config", config], log_path, **variables)
 
 
 def is_free(host, port):

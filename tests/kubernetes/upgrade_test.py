@@ -1,37 +1,31 @@
-"""From the chart and image of release 0.2.0 to today's. The script `chart` runs it."""
+"""From the chart and image of an earlier release to today's. The script `chart` runs it."""
 
 import functools
-import os
 import sys
 import unittest
 
-from control_plane import KUBE, ROOT, run, wait_for
+from control_plane import KUBE, ROOT, wait_for
 from manual_case import UPGRADE, ManualCase, cloud
 from simulated_nodes import unpack_image
 
 sys.path.append(str(ROOT / "tests/releases"))
-from build_release import build_release  # noqa: E402
+from build_release import build_release, pack_release  # noqa: E402
 
 
 @functools.cache
-def released_chart():
-    """Its image is released/openefs."""
-    program = build_release("373c7fd2")
-    build, tree = program.parents[1], program.parents[3]
-    run("cmake", "--build", build, "--target", "openefs_package_files", "-j", str(len(os.sched_getaffinity(0))))
-    archive = run(tree / "deploy/package/pack", build, KUBE / "released", "image").stdout.split()[-1]
-    root = KUBE / "released/root"
-    cloud().images[unpack_image(archive, root).replace("localhost/", "released/")] = root
-    return str(tree / "deploy/helm/openefs")
+def released_chart(release):
+    """Its image is RELEASE/openefs."""
+    root = KUBE / "released" / release
+    cloud().images[unpack_image(pack_release(release, "image"), root).replace("localhost/", release + "/")] = root
+    return str(build_release(release).parents[3] / "deploy/helm/openefs")
 
 
 class Upgrade(ManualCase):
-    def install_release(self, **values):
+    def install_release(self, release, **values):
         self.write_values(**values)
         del self.values["nodesArePermanent"]
         self.write_values()
-        self.chart = released_chart()
-        self.paste("On the nodes' own disks", names={"localhost/": "released/", "deploy/helm/openefs": self.chart})
+        self.paste("On the nodes' own disks", names={"localhost/": release + "/", "deploy/helm/openefs": released_chart(release)})
         self.start_writer()
 
     def upgrade_with_hold(self):
@@ -41,12 +35,12 @@ class Upgrade(ManualCase):
         return notes
 
     def finalize(self):
-        wait_for(lambda: {group.get("rules", 0) > 29 for group in self.status().get("groups", [])} == {True}, "the upgrade is finalized")
+        wait_for(lambda: {group.get("rules", 0) > 30 for group in self.status().get("groups", [])} == {True}, "the upgrade is finalized")
         self.await_status("which deletes all copies")
         self.check("the upgrade is finalized")
 
     def test_three_pods(self):
-        self.install_release()
+        self.install_release("9d6fe1e5")
         self.assertIn("nodesArePermanent", self.upgrade_with_hold())
         self.terminal.type("helm rollback openefs -n openefs --wait")
         self.check("rolled back")
@@ -54,14 +48,18 @@ class Upgrade(ManualCase):
         self.paste("Drains and upgrades", 2)
         self.finalize()
 
-    def test_one_pod(self):
-        self.install_release(nodes=[])
-        self.assert_refused("--set image.tag=0.2.0", "`disks` lacks /mnt/disk")
-        self.terminal.type(f"helm upgrade openefs {self.chart} -n openefs --reuse-values --set image.repository=localhost/openefs")
-        self.check("the released chart runs today's image")
-        self.terminal.type(UPGRADE + "--reuse-values")
-        self.check("today's chart takes the released defaults")
+    def check_upgrade_with_a_stop(self, **values):
+        self.install_release("373c7fd2", **values)
+        upgrade = "--reset-then-reuse-values --set image.repository=localhost/openefs"
+        self.assert_refused(upgrade, "no rolling upgrade")
+        self.paste("Upgrading with a stop")
         self.finalize()
+
+    def test_three_pods_of_0_2_0(self):
+        self.check_upgrade_with_a_stop()
+
+    def test_one_pod_of_0_2_0(self):
+        self.check_upgrade_with_a_stop(nodes=[])
 
 
 if __name__ == "__main__":

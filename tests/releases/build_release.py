@@ -22,3 +22,11 @@ def build_release(release):
     subprocess.run(["cmake", "--build", "build/release", "--target", "openefs", "-j", str(len(os.sched_getaffinity(0)))],
                    cwd=tree, check=True)
     return program
+
+
+def pack_release(release, kind):
+    """Returns the path of its package or image."""
+    program = build_release(release)
+    build, tree = program.parents[1], program.parents[3]
+    subprocess.run(["cmake", "--build", build, "--target", "openefs_package_files", "-j", str(len(os.sched_getaffinity(0)))], check=True)
+    return subprocess.check_output([tree / "deploy/package/pack", "--uncompressed", build, build, kind], text=True).split()[-1]

@@ -14,7 +14,7 @@ import tempfile
 import time
 
 from clock import DAY_S, shifted_clock
-from shared import FEATURE_VERSIONS, FIFTH, FIRST, FOURTH, HERE, SECOND, THIRD, logged_violations, wait_for
+from shared import FEATURE_VERSIONS, FIFTH, FIRST, FOURTH, HERE, SECOND, THIRD, launcher, logged_violations, wait_for
 
 # Stores hold the addresses of their nodes, so each release has a range of its own.
 NETWORKS = {FIRST: "127.9", SECOND: "127.10", THIRD: "127.11", FOURTH: "127.12", FIFTH: "127.14"}
@@ -47,7 +47,7 @@ class Cluster:
 
     def __init__(self, program, release):
         self.program, self.release, self.network = program, release, self.networks[release]
-        self.processes, self.launcher, self.violations = {}, [], []
+        self.processes, self.prefix, self.violations = {}, [], []
         self.date, self.clock = {}, {}
         self.claim = socket.socket(socket.AF_UNIX)
         wait_for(self.claim_network, "no other test uses " + self.network, 600)
@@ -151,9 +151,9 @@ class Cluster:
     def spawn(self, name, *words):
         self.note_violations(name)
         variables = self.clock if role_of(name) == "metadata" else {}
-        with open(self.directory / f"{name}.log", "w") as log:
-            self.processes[name] = subprocess.Popen([*self.launcher, self.program, *map(str, words)], stdout=log, stderr=log,
-                                                    cwd=self.directory, env={**os.environ, **self.date, **variables})
+        log = self.directory / f"{name}.log"
+        log.unlink(missing_ok=True)
+        self.processes[name] = launcher.start([*self.prefix, self.program, *words], log, self.directory, **self.date | variables)
 
     def await_line(self, name, line):
         def look():
@@ -198,26 +198,6 @@ class Cluster:
             process.send_signal(signal.SIGKILL)
         for process in processes:
             process.wait()
-
-    def places(self, node):
-        return "--output", self.config(node), "--data-dir", self.directory / node
-
-    def join(self, node, *options):
-        self.run("cluster", "join", role_of(node), "--member", self.address("metadata-1"), "--address", self.address(node),
-                 "--az", zone_of(node), "--node-id", id_of(node), "--nfs-port", NFS_PORT, *self.places(node), *options)
-
-    def create_plaintext(self):
-        """As the README of 4417d8a says. Returns the id of the first file system."""
-        members = [word for node in METADATA for word in ("--metadata", f"{zone_of(node)}={self.address(node)}")]
-        cluster_id = self.run("cluster", "init", *members, *self.places("metadata-1")).split()[1]
-        self.start("metadata-1")
-        for node in METADATA[1:]:
-            self.join(node, "--cluster-id", cluster_id)
-        self.start(*METADATA[1:])
-        wait_for(lambda: any("raft.leads" in self.log(node) for node in METADATA), "the cluster has formed")
-        for node in NODES[3:]:
-            self.join(node)
-        return self.format()
 
     def create_encrypted(self):
         """With TLS, a root key and an API. Returns the id of the first file system."""
@@ -297,6 +277,6 @@ class Cluster:
                        cwd=self.directory, check=True)
         self.move_configs(PLACEHOLDER, self.directory)
         self.hold.touch()
-        if self.release != FIRST:
+        if self.release != FIRST:  # it had no encryption
             self.certify()
         return json.loads((HERE / self.release / f"{name}.json").read_text())

@@ -1,5 +1,7 @@
 #!/usr/bin/python3
-"""What release 0.3.0 stored, beyond what releases_test.py checks. It runs in a network namespace of its own.
+"""What release 0.3.0 stored beyond what releases_test.py checks, and what it offered to programs.
+
+It runs in a network namespace of its own.
 
 usage: fifth_release_test.py OPENEFS
 """
@@ -12,16 +14,19 @@ import sys
 import time
 import unittest
 
+import interface
 import releases_test
 import settings
 import stored_fields
 from cluster import NFS_PORT
 from cold_bucket import ColdBucket
-from nfs_client import ACCESS, Client, Refused
-from shared import FIFTH, HERE, SOURCE, wait_for
+from nfs_client import ACCESS, NOENT, Client, Refused, status_of
+from shared import FEATURE_VERSIONS, FIFTH, HERE, SOURCE, wait_for
 
 import nfs  # the others have put their folder on the path
 import own_network
+
+FOLDERS = ("cli", "common", "control", "csi", "datastore", "host", "metadata", "replication", "server")
 
 
 class UserClient(Client):
@@ -37,19 +42,59 @@ def admits_user(mount):
         return False
 
 
-class FifthRelease(releases_test.FourthRelease):
+class Served:
+    """The cluster serves while the upgrade is held."""
+
     release = FIFTH
+
+    def start(self):
+        self.cluster.start(*self.cluster.nodes)
+
+    def finalize(self):
+        cluster = self.cluster
+        finding = cluster.await_upgrade_finding(f"in effect. Because of {cluster.hold} on ")
+        self.assertEqual((finding["verdict"], finding["command"]), ("degraded", "openefs cluster upgrade"))
+        self.assertEqual(cluster.rules(), {FEATURE_VERSIONS[self.release]})
+        cluster.admin("cluster", "upgrade")
+        cluster.hold.unlink()
+
+
+class FifthRelease(Served, releases_test.FourthRelease):
+    def promised(self, *kinds):
+        lines = {line for line in (HERE / self.release / "interface.txt").read_text().splitlines() if line.split()[0] in kinds}
+        self.assertTrue(lines)
+        return lines
+
+    def test_commands_flags_and_keys(self):
+        """Only flags have gone, and the changelog names each."""
+        news = (SOURCE / "CHANGELOG.md").read_text().partition("\n## 0.3.0")[0]
+        named = set(re.findall(r"`(cluster \w+ --[\w-]+)`", news))
+        gone = self.promised("command", "flag", "variable") - interface.commands(self.cluster)
+        self.assertEqual({line.removeprefix("flag openefs ") for line in gone} - named, set())
+        config = self.cluster.config("control-1")
+        for key in [line.split()[1] for line in self.promised("key")] + ["wrong", "kms.wrong", "api_limits.wrong"]:
+            outer, _, inner = key.partition(".")
+            config.write_text(f"{outer}: {{{inner}: 1}}" if inner else f"{outer}: 1")
+            said = self.cluster.attempt("control", "--config", config).stderr
+            self.assertEqual(bool(re.search("unknown key|there is no", said)), "wrong" in key, said)
+        source = "".join(file.read_text() for folder in FOLDERS
+                         for pattern in ("*.cc", "*.h") for file in (SOURCE / folder).rglob(pattern))
+        self.assertEqual([line for line in self.promised("rare-metric") if f'"{line.split()[1]}"' not in source], [])
+
+    def check_interface(self):
+        client = Client(self.cluster.server)
+        self.assertEqual(status_of(client.mount, "/missing"), NOENT)
+        missing = self.promised("json", "metric", "label") - interface.changes(self.cluster)
+        deadline = time.monotonic() + 120
+        while missing and time.monotonic() < deadline:
+            missing -= interface.observe(self.cluster)
+        self.assertEqual(missing, set())
 
     def test_its_fields_keep_their_numbers_and_types(self):
         recorded = set((HERE / self.release / "fields.txt").read_text().splitlines())
         self.assertIn("InodeRecord 131 uint64", recorded)
         never_stored = {"Operation 58 CheckOpen", "CheckOpen 1 Open.Claim", "CheckOpen 2 bytes"}  # a read; its number is reserved
         self.assertEqual(recorded - stored_fields.fields(SOURCE), never_stored)
-
-    def check_refusals_before_upgrade(self, manifest):
-        self.assert_refused("`openefs cluster upgrade` first", "fs", "update", manifest["mounts"][0]["id"],
-                            "--source-ports", "privileged", "--config", self.cluster.config("control-1"))
-        self.assertEqual(self.advice_on_ports(), [])
 
     def advice_on_ports(self):
         return [each for each in self.cluster.status()["findings"] if "can claim any uid" in each["text"]]
@@ -73,19 +118,20 @@ class FifthRelease(releases_test.FourthRelease):
         self.assertLessEqual(everything, named)
         wait_for(lambda: admitted() == everything, "the user is admitted again")
 
-    def check_before_upgrade(self, manifest):
-        super().check_before_upgrade(manifest)
+    def check_first_turn(self, manifest):
+        super().check_first_turn(manifest)
+        self.assert_refused("`openefs cluster upgrade` first", "fs", "update", manifest["mounts"][0]["id"],
+                            "--source-ports", "privileged", "--config", self.cluster.config("control-1"))
+        self.assertEqual(self.advice_on_ports(), [])
         settings.Settings(self.cluster, manifest["settings"]).check("before")
 
-    def check_after_upgrade(self, manifest):
-        super().check_after_upgrade(manifest)
+    def check_second_turn(self, manifest):
+        super().check_second_turn(manifest)
         settings.Settings(self.cluster, manifest["settings"]).check("after")
         self.check_source_ports(manifest["mounts"])
 
 
-class FifthReleaseOnOneHost(releases_test.FourthReleaseOnOneHost):
-    release = FIFTH
-
+class FifthReleaseOnOneHost(Served, releases_test.FourthReleaseOnOneHost):
     def unpack(self):
         manifest = super().unpack()
         self.cold = self.enterContext(ColdBucket(self.cluster))

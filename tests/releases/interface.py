@@ -6,7 +6,6 @@ import re
 
 from nfs_client import Client
 from cluster import NFS_PORT, NODES
-from shared import FIFTH, FIRST, FOURTH, THIRD, is_from
 
 JSON_TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", int: "number", float: "number"}
 
@@ -47,18 +46,11 @@ def answers(cluster, command, *arguments):
 
 def changes(cluster):
     """The JSON of the commands that create and change things."""
-    if cluster.release == FIRST:
-        return set()
     lines = answer(cluster, "fs create", "new") | answer(cluster, "access-point create", "new", "--name", "new", "--user", "1,2,3",
                                                         "--path", "/new", "--owner", "1,2")
     point = json.loads(cluster.admin("access-point", "list", "new", "--json"))[0]["AccessPointId"]
     lines |= answer(cluster, "access-point update", point, "--highest-mibps", "5")
-    if is_from(cluster.release, THIRD):
-        lines |= protection_changes(cluster)
-    if is_from(cluster.release, FOURTH):
-        lines |= administration(cluster)
-    if is_from(cluster.release, FIFTH):
-        lines |= additions(cluster)
+    lines |= protection_changes(cluster) | administration(cluster) | additions(cluster)
     return lines | answer(cluster, "mount-target create", "new", "--access-point", point)
 
 
@@ -108,24 +100,20 @@ def metrics(cluster, node):
     return lines
 
 
-def observe(cluster, first):
+def observe(cluster):
     """The JSON and the metrics of a cluster under a short load. Some of them take a few calls to appear."""
     def load():
         return cluster.run("bench", "small-write", "--server", "%s:%d" % cluster.server, "--seconds", "0.5", "--warmup-seconds", "0",
                            "--sessions", "1", "--rate", "40", "--io-size", "32K", "--quiet", "--json", "-",
-                           "--server-pid", cluster.processes["frontend-1"].pid, "--server-dir", cluster.directory / "datanode-1",
-                           *(["--path", first] if cluster.release == FIRST else []))
+                           "--server-pid", cluster.processes["frontend-1"].pid, "--server-dir", cluster.directory / "datanode-1")
     lines = fields(json.loads(load()), "json bench $") | answer(cluster, "cluster status")
-    if cluster.release != FIRST:
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            top = pool.submit(answer, cluster, "top", "--once")
-            while not top.done():  # it shows only its last seconds
-                load()
-        lines |= top.result() | answer(cluster, "fs list") | answer(cluster, "fs usage")
-        for command in ("fs describe", "fs du", "mount-target list", "access-point list"):
-            lines |= answer(cluster, command, "plain")
-    if is_from(cluster.release, THIRD):
-        lines |= answer(cluster, "replication list")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        top = pool.submit(answer, cluster, "top", "--once")
+        while not top.done():  # it shows only its last seconds
+            load()
+    lines |= top.result() | answer(cluster, "fs list") | answer(cluster, "fs usage") | answer(cluster, "replication list")
+    for command in ("fs describe", "fs du", "mount-target list", "access-point list"):
+        lines |= answer(cluster, command, "plain")
     return lines.union(*(metrics(cluster, node) for node in NODES))
 
 

@@ -7,7 +7,8 @@
 | held-N     | Leased by the second front-end, which has a claim on a client                              |
 | local      | The same, and open in that front-end alone                                                 |
 
-From release 0.3.0 on, front-ends open nothing alone. `ReadLeases` makes the same files by that release's rules.
+That is the archive of 0.2.0. From 0.3.0 on, front-ends open nothing alone: the remover of "kept" was evicted, "registered"
+has an ordinary open, and the others are only leased.
 """
 
 import json
@@ -16,21 +17,16 @@ import time
 from nfs_client import STALE, Client, status_of
 from cluster import NFS_PORT, role_of
 from protection import assert_same, connect, tree_at
-from shared import FIFTH, is_from, wait_for
+from shared import wait_for
 
 TURNS = range(4)
 READS = 20  # a front-end asks for a lease only after several reads
 PUBLISHED_S = 0.3  # a front-end publishes its metrics four times a second
-EVENTS = 'openefs_nfs_lease_events_total{event="%s"}'
 CACHED_READS = 'openefs_nfs_lease_reads_total{source="cache"}'
 
 
 def content(name):
     return name.encode() * 1000 if name in ("kept", "registered") else name.encode()
-
-
-def is_local(stateid):
-    return stateid[8] >= 0x80  # the top bit of the state's number
 
 
 def await_expiry(cluster, before):
@@ -39,14 +35,6 @@ def await_expiry(cluster, before):
 
 def expiries(cluster):
     return sum(cluster.metric(node, "openefs_metadata_lease_expiries_total") for node in cluster.nodes if role_of(node) == "metadata")
-
-
-def open_locally(client, name):
-    """Returns the stateid of an open that the leader does not know yet."""
-    def look():
-        stateid = client.open_for_reading(client.mount(), name)
-        return stateid if is_local(stateid) else client.close(client.mount(name), stateid)
-    return wait_for(look, f"the front-end opens {name} alone")
 
 
 class Leases:
@@ -58,97 +46,6 @@ class Leases:
     @classmethod
     def create(cls, cluster):
         return cls(cluster, dict(zip(("id", "address"), cluster.create_file_system("leased"))))
-
-    def lease(self, *names):
-        """Makes the files. Returns a client that the front-end has a claim on."""
-        writer = connect(self.address)
-        for name in names:
-            writer.put(writer.mount(), name, content(name))
-        client = connect(self.address)
-        for name in names:
-            client.close(client.mount(name), open_locally(client, name))
-        return client
-
-    def record_expired_holder(self):
-        client = self.lease("kept", *(f"lost-{turn}" for turn in TURNS))
-        kept, before = client.mount("kept"), expiries(self.cluster)
-        self.cluster.kill("frontend-1")
-        await_expiry(self.cluster, before)
-        self.cluster.start("frontend-1")
-        self.assert_removal_keeps("kept")
-        self.mount["kept"] = kept.hex()
-
-    def assert_removal_keeps(self, name):
-        """Only for the release's own program."""
-        client = connect(self.address)
-        file = client.mount(name)
-        client.remove(client.mount(), name)
-        assert_same(client.read(file), content(name), "the removed file " + name)
-
-    def record_live_holder(self):
-        """The caller must kill the cluster at once, because the last open is registered after a second."""
-        cluster, client = self.cluster, self.lease("registered")
-        before = cluster.metric("frontend-1", EVENTS % "registration")
-        file, stateid = client.mount("registered"), open_locally(client, "registered")
-        wait_for(lambda: cluster.metric("frontend-1", EVENTS % "registration") > before, "the open is registered")
-        client.remove(client.mount(), "registered")
-        self.mount["registered"] = {"handle": file.hex(), "stateid": stateid.hex(), "session": client.session.hex(),
-                                    "sequence": client.sequence}
-        client = self.lease(*(f"held-{turn}" for turn in TURNS), "local")
-        self.mount["tree"] = tree_at(self.address)
-        time.sleep(PUBLISHED_S)
-        assert cluster.metric("frontend-1", "openefs_nfs_leased_blocks") > 0
-        open_locally(client, "local")
-
-    def assert_recorded(self):
-        """With the release's own program, on the unpacked archive. Only a holder with a claim leaves lost opens."""
-        await_expiry(self.cluster, 0)
-        for name in "held-0", "local", "lost-0":
-            self.assert_removal_keeps(name)
-        assert_same(connect(self.address).read(bytes.fromhex(self.mount["kept"])), content("kept"), "the kept file")
-
-    def check(self, turn):
-        """Each turn, 0 or 1, writes some of the files, and removes others."""
-        assert_same(tree_at(self.address), self.mount["tree"], "the leased files")
-        self.check_registered_open()
-        client = connect(self.address)
-        root = client.mount()
-        for name in f"held-{2 * turn}", f"lost-{2 * turn}", "local":
-            file, stateid = client.open(root, name)
-            data = f"written in turn {turn}".encode()
-            client.write(file, 0, data, stateid)
-            client.close(file, stateid)
-            assert_same(connect(self.address).read(file), data, name)
-            self.mount["tree"][name] = client.tree(root)[name]
-        for name in f"held-{2 * turn + 1}", f"lost-{2 * turn + 1}":
-            client.remove(root, name)
-            del self.mount["tree"][name]
-        assert_same(tree_at(self.address), self.mount["tree"], "the leased files")
-
-    def check_registered_open(self, then_close=False):
-        """The client that has the removed file open goes on in its session."""
-        held = self.mount["registered"]
-        client = Client.resume((self.address, NFS_PORT), bytes.fromhex(held["session"]), held["sequence"])
-        file, stateid = bytes.fromhex(held["handle"]), bytes.fromhex(held["stateid"])
-        assert_same(client.read(file, stateid), content("registered"), "the open file")
-        if then_close:
-            client.close(file, stateid)
-        held["sequence"] = client.sequence
-
-    def check_kept_is_stale(self):
-        """After the upgrade, while the file is still stored."""
-        client = connect(self.address)
-        assert_same(status_of(client.read, bytes.fromhex(self.mount["kept"])), STALE, "a read of the kept file")
-
-    def check_all_is_gone(self):
-        """A day after the last removal."""
-        client = connect(self.address)
-        for handle in self.mount["kept"], self.mount["registered"]["handle"]:
-            assert_same(status_of(client.read, bytes.fromhex(handle)), STALE, "a read of a removed file")
-
-
-class ReadLeases(Leases):
-    """The remover of "kept" was evicted, "registered" has an ordinary open, and the others are only leased."""
 
     def lease(self, *names):
         client = connect(self.address)
@@ -196,6 +93,41 @@ class ReadLeases(Leases):
         self.check_registered_open()
         assert_same(sorted(each["Type"] for each in self.holdings()), ["KEPT", "OPEN"], "what holds the removed files")
 
+    def check(self, turn):
+        """Each turn, 0 or 1, writes some of the files, and removes others."""
+        assert_same(tree_at(self.address), self.mount["tree"], "the leased files")
+        self.check_registered_open()
+        client = connect(self.address)
+        root = client.mount()
+        for name in f"held-{2 * turn}", f"lost-{2 * turn}", "local":
+            file, stateid = client.open(root, name)
+            data = f"written in turn {turn}".encode()
+            client.write(file, 0, data, stateid)
+            client.close(file, stateid)
+            assert_same(connect(self.address).read(file), data, name)
+            self.mount["tree"][name] = client.tree(root)[name]
+        for name in f"held-{2 * turn + 1}", f"lost-{2 * turn + 1}":
+            client.remove(root, name)
+            del self.mount["tree"][name]
+        assert_same(tree_at(self.address), self.mount["tree"], "the leased files")
 
-def leases_of(cluster):
-    return ReadLeases if is_from(cluster.release, FIFTH) else Leases
+    def check_registered_open(self, then_close=False):
+        """The client that has the removed file open goes on in its session."""
+        held = self.mount["registered"]
+        client = Client.resume((self.address, NFS_PORT), bytes.fromhex(held["session"]), held["sequence"])
+        file, stateid = bytes.fromhex(held["handle"]), bytes.fromhex(held["stateid"])
+        assert_same(client.read(file, stateid), content("registered"), "the open file")
+        if then_close:
+            client.close(file, stateid)
+        held["sequence"] = client.sequence
+
+    def check_kept_is_stale(self):
+        """After the upgrade, while the file is still stored."""
+        client = connect(self.address)
+        assert_same(status_of(client.read, bytes.fromhex(self.mount["kept"])), STALE, "a read of the kept file")
+
+    def check_all_is_gone(self):
+        """A day after the last removal."""
+        client = connect(self.address)
+        for handle in self.mount["kept"], self.mount["registered"]["handle"]:
+            assert_same(status_of(client.read, bytes.fromhex(handle)), STALE, "a read of a removed file")

@@ -1,34 +1,32 @@
 #!/usr/bin/python3
-"""What a release stored opens whole, and what it offered to programs is still there.
+"""What a release stored opens whole, by the procedure of docs/operators/upgrading.md, and also without some replicas.
 
 usage: releases_test.py OPENEFS
 """
 
-import contextlib
+import concurrent.futures
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import time
 import unittest
 
-import boto3
-
 import audit
 import interface
 from blobs import Blobs
-from nfs_client import ACCESS, NOENT, ROFS, STALE, Client, status_of
+from nfs_client import NOENT, Client, status_of
 from clock import DAY_S
-from cluster import API_PORT, DATA, METADATA, NFS_PORT, NODES, Cluster, role_of, zone_of
+from cluster import DATA, NFS_PORT, NODES, Cluster, role_of, zone_of
 from leases import Leases
 from one_host import OneHost
 from protection import Protection
-from shared import FEATURE_VERSIONS, FIRST, FOURTH, HERE, SECOND, SOURCE, THIRD, wait_for
+from shared import FEATURE_VERSIONS, FIRST, FOURTH, SECOND, SOURCE, THIRD, wait_for
 
 OPENEFS = ""
 BRIDGE = "10.77.0.1"
-FOLDERS = ("cli", "common", "control", "csi", "datastore", "host", "metadata", "replication", "server")
 
 
 class Release(unittest.TestCase):
@@ -39,11 +37,6 @@ class Release(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(self.kind(OPENEFS, self.release))
 
-    def promised(self, *kinds):
-        lines = {line for line in (HERE / self.release / "interface.txt").read_text().splitlines() if line.split()[0] in kinds}
-        self.assertTrue(lines)
-        return lines
-
     def assert_refused(self, why, *words):
         done = self.cluster.attempt(*words)
         self.assertEqual(done.returncode, 1, done.stdout)
@@ -51,27 +44,6 @@ class Release(unittest.TestCase):
 
     def assert_does_not_start(self, node):
         self.assert_refused("allow_plaintext: true", role_of(node), "--config", self.cluster.config(node))
-
-    def check_names(self):
-        self.assertEqual(self.promised("command", "flag", "variable") - interface.commands(self.cluster), set())
-        config = self.cluster.config("control-1")
-        for key in [line.split()[1] for line in self.promised("key")] + ["wrong", "kms.wrong", "api_limits.wrong"]:
-            outer, _, inner = key.partition(".")
-            config.write_text(f"{outer}: {{{inner}: 1}}" if inner else f"{outer}: 1")
-            said = self.cluster.attempt("control", "--config", config).stderr
-            self.assertEqual(bool(re.search("unknown key|there is no", said)), "wrong" in key, said)
-        source = "".join(file.read_text() for folder in FOLDERS
-                         for pattern in ("*.cc", "*.h") for file in (SOURCE / folder).rglob(pattern))
-        self.assertEqual([line for line in self.promised("rare-metric") if f'"{line.split()[1]}"' not in source], [])
-
-    def check_json_and_metrics(self, first):
-        client = Client(self.cluster.server)
-        self.assertEqual(status_of(client.mount, "/missing"), NOENT)
-        missing = self.promised("json", "metric", "label") - interface.changes(self.cluster)
-        deadline = time.monotonic() + 120
-        while missing and time.monotonic() < deadline:
-            missing -= interface.observe(self.cluster, first)
-        self.assertEqual(missing, set())
 
     def check_files(self, mounts):
         """By path, and by the handle that a client kept from the release."""
@@ -101,20 +73,40 @@ class Release(unittest.TestCase):
 
     def assert_no_alarm(self, *names):
         for name in names:
-            alarms = re.findall(r"(?m)^.*(?:DATA_LOSS|Z error ).*", self.cluster.log(name))
-            # The replacement of a replica is refused until it is added.
-            self.assertEqual([line for line in alarms if "node 6 is not a member" not in line], [], name)
+            self.assertEqual(re.findall(r"(?m)^.*(?:DATA_LOSS|Z error ).*", self.cluster.log(name)), [], name)
 
-    def check_upgrade(self, mounts):
-        cluster, rules = self.cluster, FEATURE_VERSIONS[self.release]
-        self.assertEqual(cluster.rules(), {rules})
-        finding = cluster.await_upgrade_finding(f"in effect. Because of {cluster.hold} on ")
-        self.assertEqual((finding["verdict"], finding["command"]), ("degraded", "openefs cluster upgrade"))
-        self.add_files(mounts, "before")
-        self.assertEqual(cluster.rules(), {rules})
-        cluster.admin("cluster", "upgrade")
+    def start(self):
+        """Until the cluster serves. It waits for as long as the upgrade is held, and then finalizes it by itself."""
+        cluster = self.cluster
+        cluster.start(*cluster.nodes)
+        finding = cluster.await_upgrade_finding(f"all jobs wait. Because of {cluster.hold} on ")
+        self.assertEqual((finding["verdict"], finding["command"]), ("unavailable", "openefs cluster upgrade"))
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            mount = pool.submit(lambda: Client(cluster.server).mount())
+            try:
+                self.check_nothing_runs()
+                self.assertEqual(cluster.rules(), {FEATURE_VERSIONS[self.release]})
+                self.assertFalse(mount.done())
+            finally:
+                cluster.hold.unlink()
+            cluster.await_finalized()
+            self.assertTrue(mount.result())
+        self.assertNotIn("upgrade", str(cluster.await_healthy()["findings"]))
+
+    def check_nothing_runs(self):
+        cluster = self.cluster
+        wait_for(lambda: cluster.metric("control-1", 'openefs_job_rounds_total{job="finalize_upgrade"}') >= 2, "the control node has looked")
+        self.assertEqual(re.findall(r'openefs_job_rounds_total\{job="(\w+)"\} [1-9]', cluster.metrics("control-1")), ["finalize_upgrade"])
+        cluster.admin("cluster", "set", "--migrate-after", "never")
+        if self.release != FIRST:  # which has no API
+            self.assert_refused("until its upgrade is finalized", "fs", "create", "--config", cluster.config("control-1"))
+
+    def finalize(self):
+        """`start` has done that, unless the release is still served."""
+
+    def check_whole(self, mounts):
+        cluster = self.cluster
         self.assertEqual(cluster.rules(), {cluster.newest_rules()})
-        cluster.hold.unlink()
         self.assert_no_alarm(*cluster.nodes)
         cluster.kill("frontend-1")  # and its cache of file data
         cluster.start("frontend-1")
@@ -124,109 +116,82 @@ class Release(unittest.TestCase):
         cluster.admin("fsck", "--data")
 
 
-class FirstRelease(Release):
+class ThreeZones(Release):
+    def unpack(self):
+        return self.cluster.unpack("cluster")
+
+    def reach(self, mounts):
+        """What an operator does after finalization so that clients reach each file system."""
+
+    def lose(self, *nodes):
+        for node in nodes:
+            shutil.rmtree(self.cluster.directory / node)
+        self.cluster.nodes = [node for node in NODES if node not in nodes]
+
+    def check_survivors(self, mounts):
+        self.cluster.admin("cluster", "upgrade")
+        self.reach(mounts)
+        self.check_files(mounts)
+        self.add_files(mounts, "after")
+        self.cluster.admin("fsck")
+
+    def test_without_a_replica(self):
+        cluster, mounts = self.cluster, self.unpack()["mounts"]
+        self.lose("metadata-3")
+        cluster.start(*cluster.nodes)
+        cluster.await_upgrade_finding("It waits for an answer from metadata node 3.")
+        self.assert_refused("remove-replica", "cluster", "upgrade", "--config", cluster.config("control-1"))
+        cluster.admin("cluster", "remove-replica", "--node", 3)
+        self.check_survivors(mounts)
+
+    def test_without_two_replicas(self):
+        cluster, mounts = self.cluster, self.unpack()["mounts"]
+        self.lose("metadata-2", "metadata-3")
+        cluster.run("cluster", "recover", "--config", cluster.config("metadata-1"), "--yes")
+        cluster.start(*cluster.nodes)
+        for node in 2, 3:
+            cluster.admin("cluster", "remove-replica", "--node", node)
+        self.check_survivors(mounts)
+
+
+class FirstRelease(ThreeZones):
     release = FIRST
 
-    def test_commands_flags_and_keys(self):
-        self.check_names()
-
-    def test_cluster(self):
-        cluster = self.cluster
-        mounts = cluster.unpack("cluster")["mounts"]
-        cluster.launch(*NODES[3:])  # hosts boot in any order
-        for node in NODES[3:]:
-            cluster.await_line(node, "cli.waits_for_plaintext_cluster")
-        cluster.launch(*METADATA)
+    def unpack(self):
+        manifest = super().unpack()
         for node in NODES:
-            cluster.await_line(node, "cli.serving")
-            self.assertIn("NOT ENCRYPTED", cluster.log(node))
-        self.check_files(mounts)
-        self.check_paths(mounts)
-        self.check_json_and_metrics(mounts[0]["id"])
-        self.check_fs_commands(mounts)
-        self.check_replica_commands()
-        self.check_upgrade(mounts)
-        self.check_fs_commands(mounts)
-        self.check_policies(mounts)
+            self.cluster.configure(node, {"allow_plaintext": True})
+        return manifest
 
-    def check_paths(self, mounts):
-        """Linux needs an fsid for each. "/" is the oldest file system, and lists no other."""
-        client = Client(self.cluster.server)
-        paths = ["/", *(mount["path"] for mount in mounts)]
-        self.assertEqual(len({client.fsid(client.mount(path)) for path in paths}), len(paths))
-        self.assertEqual(client.tree(client.mount()), mounts[0]["tree"])
-        self.assertEqual(client.lookup(client.mount(), mounts[1]["id"]), client.mount(mounts[1]["path"]))
-        for directory in ("/flushed", *paths[1:]):
-            self.assertEqual(status_of(client.lookup, client.mount(directory), mounts[1]["id"]), NOENT)
-
-    def check_fs_commands(self, mounts):
-        made, = self.cluster.admin("fs", "create").split()
-        client = Client(self.cluster.server)
-        wait_for(lambda: status_of(client.mount, made) == 0, "the new file system is served")
-        mounts.append({"id": made, "address": self.cluster.server[0], "path": "/" + made, "handle": client.mount(made).hex(), "tree": {}})
-        self.assertCountEqual(self.cluster.admin("fs", "list").split(), [mount["id"] for mount in mounts])
-        self.assert_refused("`openefs c", "fs", "create", "--max-io", "--config", self.cluster.config("control-1"))
-
-    def check_replica_commands(self):
-        cluster = self.cluster
-        cluster.stop("metadata-3")
-        cluster.join("metadata-6")
-        config = cluster.config("metadata-6")
-        config.write_text(config.read_text().replace("allow_plaintext: true\n", "").replace("calls_listen", "rpc_listen"))
-        cluster.start("metadata-6")
-        self.assert_refused("no metadata node 9", "cluster", "replace-replica", "--node", 9, "--with", 6, "--config", config)
-        for _ in range(2):
-            cluster.admin("cluster", "replace-replica", "--node", 3, "--with", 6, "--address", cluster.address("metadata-6") + ":7001")
-        cluster.admin("cluster", "remove-replica", "--node", 3)
-        self.assertEqual([sorted(group["voters"]) for group in cluster.await_healthy()["groups"]], [[1, 2, 6]] * 2)
-
-    def start_api(self):
+    def reach(self, mounts):
+        """It mounted its file systems by their ids, and had no API."""
         cluster = self.cluster
         cluster.stop("control-1")
-        cluster.configure("control-1", {"allow_plaintext": True, **cluster.api_keys()})
+        cluster.configure("control-1", cluster.api_keys())
         cluster.start("control-1")
-        key = dict(re.findall(r"(AWS_\w+)=(\S+)", cluster.admin("access", "create", "admin")))
-        return [self.enterContext(contextlib.closing(boto3.client(
-            service, endpoint_url=f"http://{cluster.address('control-1')}:{API_PORT}", region_name="us-east-1",
-            aws_access_key_id=key["AWS_ACCESS_KEY_ID"], aws_secret_access_key=key["AWS_SECRET_ACCESS_KEY"])))
-            for service in ("efs", "ec2")]
+        for mount in mounts:
+            create = "mount-target", "create", mount["id"], "--zone", "az-a", "--json", "--config", cluster.config("control-1")
+            made = wait_for(lambda: cluster.attempt(*create).stdout, "the API knows the file system")
+            mount.update(address=json.loads(made)["IpAddress"], path="/")
 
-    def check_policies(self, mounts):
-        cluster, (efs, ec2) = self.cluster, self.start_api()
-        ids = [mount["id"] for mount in mounts]
-        new, address = cluster.create_file_system()
-        self.assertCountEqual(cluster.admin("fs", "list", "--quiet").split(), [*ids, new])
-        client, at_mount_target = Client(cluster.server), Client((address, NFS_PORT))
-        roots = [client.mount(each) for each in ids]
-        self.assertEqual(status_of(client.mount, new), NOENT)
-        self.assertEqual(status_of(client.names, at_mount_target.mount()), STALE)
-        self.assertEqual(status_of(at_mount_target.mount, ids[1]), NOENT)
-        self.assertEqual(status_of(at_mount_target.names, roots[1]), STALE)
+    def test_cluster(self):
+        cluster, mounts = self.cluster, self.unpack()["mounts"]
+        self.start()
+        client = Client(cluster.server)
+        self.assertEqual(client.tree(client.mount()), mounts[0]["tree"])
+        self.assertEqual(status_of(client.mount, mounts[1]["path"]), NOENT)
+        self.reach(mounts)
+        self.assertCountEqual(cluster.admin("fs", "list", "--quiet").split(), [mount["id"] for mount in mounts])
+        self.check_whole(mounts)
 
-        def allow(file_system, *rights):
-            efs.put_file_system_policy(FileSystemId=file_system, Policy=json.dumps({"Version": "2012-10-17", "Statement": [
-                {"Effect": "Allow", "Principal": {"AWS": "*"}, "Action": ["elasticfilesystem:Client" + right for right in rights]}]}))
-        allow(ids[0], "Mount")
-        allow(ids[1], "Mount", "Write")
-        allow(ids[2], "Write")
-        wait_for(lambda: status_of(client.mount, ids[2]) == ACCESS, "the policies hold")
-        self.assertEqual(status_of(client.names, roots[2]), ACCESS)
-        self.assertEqual(status_of(client.mkdir, roots[0], "new"), ROFS)
-        self.assertEqual(client.owner_of(client.mkdir(client.lookup(roots[1], "logged"), "new")), "65534")
-        self.assertEqual(client.owner_of(client.mkdir(roots[3], "new")), "0")
-        self.assertRaisesRegex(efs.exceptions.FileSystemInUse, "is mounted", efs.delete_file_system, FileSystemId=ids[4])
-        client.disconnect()
-        efs.delete_file_system(FileSystemId=ids[4])
-        wait_for(lambda: status_of(client.mount, ids[4]) == NOENT, "a deleted file system is gone")
-
-        subnet = ec2.describe_subnets()["Subnets"][0]
-        closed = ec2.create_security_group(GroupName="closed", Description="closed", VpcId=subnet["VpcId"])["GroupId"]
-        efs.create_mount_target(FileSystemId=ids[3], SubnetId=subnet["SubnetId"], SecurityGroups=[closed])
-        wait_for(lambda: status_of(client.mount, ids[3]) == ACCESS, "the security group holds")
-        self.assertEqual(status_of(client.names, roots[3]), ACCESS)
-        ec2.authorize_security_group_ingress(GroupId=closed, IpProtocol="tcp", FromPort=2049, ToPort=2049, CidrIp="127.0.0.0/8")
-        wait_for(lambda: status_of(client.mount, ids[3]) != ACCESS, "the security group admits the client")
-        self.assertIn("new", client.names(roots[3]))
+    def test_no_role_starts_in_clear_unless_it_is_told_to(self):
+        def files():
+            return {path: path.stat().st_mtime_ns for path in self.cluster.directory.rglob("*")}
+        self.cluster.unpack("cluster")
+        before = files()
+        for node in "metadata-1", "datanode-1", "frontend-1", "control-1":
+            self.assert_does_not_start(node)
+        self.assertEqual(files(), before)
 
     def enter_network(self):
         """A network namespace for the cluster's processes, where guests reach the front-end."""
@@ -236,26 +201,25 @@ class FirstRelease(Release):
         self.addCleanup(subprocess.run, ["ip", "netns", "delete", net], check=True)
         for command in ("link set lo up", "link add br0 type bridge", f"addr add {BRIDGE}/16 dev br0", "link set br0 up"):
             subprocess.run(["ip", "-n", net, *command.split()], check=True)
-        cluster.launcher = ["nsenter", f"--net=/run/netns/{net}"]
+        cluster.prefix = ["nsenter", f"--net=/run/netns/{net}"]
         config = cluster.config("frontend-1")
         config.write_text(config.read_text().replace(cluster.server[0], BRIDGE).replace(f"nfs_port: {NFS_PORT}", ""))
         return net
 
-    def test_linux_mounts_each_by_its_id(self):
-        mounts, net = self.cluster.unpack("cluster")["mounts"], self.enter_network()
-        self.cluster.start(*NODES)
-        script = []
-        for mount in mounts:
-            here = "/run" + mount["path"]
-            script += [f"mkdir {here}", f"mount -t nfs4 -o vers=4.1,addr={BRIDGE} {BRIDGE}:{mount['path']} {here}", f"cd {here}",
-                       "test ! -e new", "seq 20000 >new", "flock new true", "dd if=new iflag=direct bs=1M | cmp - <(seq 20000)"]
-            script += [f"echo {line.split('sha256=')[1]} {path} | sha256sum -c" for path, line in mount["tree"].items() if "type=1" in line]
-        script.append("seq 20000 | cmp - /mnt/nfs/new")
-        guest = subprocess.run([SOURCE / "tests/guest/guest", "--net", net, BRIDGE + ":/", "bash", "-ec", "; ".join(script)],
-                               capture_output=True, text=True, env={**os.environ, "GUEST_TIMEOUT_S": "120"})
+    def test_a_linux_mount_waits_for_finalization(self):
+        cluster, oldest, net = self.cluster, self.unpack()["mounts"][0], self.enter_network()
+        cluster.start(*NODES)
+        script = ["cd /mnt/nfs", "seq 20000 >new", "flock new true", "dd if=new iflag=direct bs=1M | cmp - <(seq 20000)"]
+        script += [f"echo {line.split('sha256=')[1]} {path} | sha256sum -c" for path, line in oldest["tree"].items() if "type=1" in line]
+        connections = ["ip", "netns", "exec", net, "ss", "--no-header", "--tcp", "state", "established", "sport", "2049"]
+        with subprocess.Popen([SOURCE / "tests/guest/guest", "--net", net, BRIDGE + ":/", "bash", "-ec", "; ".join(script)], text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env={**os.environ, "GUEST_TIMEOUT_S": "180"}) as guest:
+            wait_for(lambda: guest.poll() is not None or subprocess.check_output(connections), "the client connects", 300)
+            cluster.hold.unlink()
+            said = guest.communicate()[0]
         if guest.returncode == 77:
-            self.skipTest(guest.stderr.strip())
-        self.assertEqual(guest.returncode, 0, guest.stdout + guest.stderr)
+            self.skipTest(said.strip())
+        self.assertEqual(guest.returncode, 0, said)
 
     def test_dev(self):
         cluster = self.cluster
@@ -265,7 +229,6 @@ class FirstRelease(Release):
             self.check_files(mounts)
             self.assertEqual(bool(re.search(r"dev\.root-key.*SAVE THE KEY FILE", cluster.log("dev"))), is_first_start)
             self.assert_no_alarm("dev")
-            self.assert_refused("--no-encryption", "fs", "create", "--data-dir", cluster.directory / "dev")
             cluster.stop("dev")
 
     def test_dev_without_room_for_a_key_beside_it(self):
@@ -277,100 +240,49 @@ class FirstRelease(Release):
         self.check_files(mounts)
         self.assertIn("cli.root_key_among_data", cluster.log("dev"))
 
-    def test_its_configurations_start_no_new_cluster(self):
-        cluster = self.cluster
-        cluster.unpack("cluster")
-        for node in ("metadata-1", "datanode-1"):
-            (cluster.directory / node).rename(cluster.directory / ("former-" + node))
-            self.assert_does_not_start(node)
-            self.assertFalse((cluster.directory / node).exists())
-        cluster.configure("metadata-2", {"allow_plaintext": False})
-        self.assert_does_not_start("metadata-2")
 
-    def test_its_init_and_join_make_a_cluster(self):
-        cluster = self.cluster
-        first = cluster.create_plaintext()
-        self.add_files([{"address": cluster.server[0], "path": "/", "tree": {}}], "file")
-        self.assertEqual(cluster.admin("fs", "list"), first + "\n")
-        join = ("cluster", "join", "datanode", "--member", cluster.address("metadata-1"), "--az", "az-a",
-                "--address", cluster.address("datanode-7"), *cluster.places("datanode-7"))
-        self.assert_refused("belongs to cluster", *join, "--cluster-id", "0" * 32)
-        self.assert_refused("already exists", *join, "--node-id", len(DATA))
-        self.assert_refused("excludes", *join, "--disk", cluster.directory)
-        self.assertIn("WARNING", cluster.attempt(*join).stderr)
-        self.assertIn("node_id: 7\n", cluster.config("datanode-7").read_text())
-        self.assert_refused("already exists", *join)
-        self.assert_refused("--az is required", "cluster", "init", "--config-dir", cluster.directory, "--no-start")
-
-
-class SecondRelease(Release):
+class SecondRelease(ThreeZones):
     release = SECOND
 
-    def test_commands_flags_and_keys(self):
-        self.check_names()
-
     def test_cluster(self):
-        cluster = self.cluster
-        manifest = cluster.unpack("cluster")
-        mounts = manifest["mounts"]
-        cluster.start(*NODES)
-        self.check_files(mounts)
+        cluster, manifest = self.cluster, self.unpack()
+        self.start()
+        self.check_whole(manifest["mounts"])
         self.assert_contains(interface.records(cluster), manifest["records"])
-        self.check_upgrade(mounts)
-        self.assert_contains(interface.records(cluster), manifest["records"])
-        self.check_json_and_metrics(mounts[0]["id"])
-        for mount in mounts:
-            self.assertEqual(status_of(Client(cluster.server).mount, mount["id"]), NOENT)
         self.assertRegex(cluster.admin("fs", "create", "--quiet"), r"\Afs-\w{17}\n\Z")
-        self.check_no_downgrade()
-
-    def check_no_downgrade(self):
-        """No role serves with a file that was cut down to the keys of the first release."""
-        cluster, askers = self.cluster, ("datanode-1", "frontend-1", "control-1")
-        cluster.kill("metadata-1", *askers)
-        for node in ("metadata-1", *askers):
-            text = cluster.config(node).read_text().replace("calls_listen", "rpc_listen")
-            cluster.config(node).write_text(re.sub(r"(?m)^(certificate|cluster_ca|root_key_file|api_listen|subnets):.*\n", "", text))
-        self.assert_does_not_start("metadata-1")
-        cluster.launch(*askers)
-        for node in askers:
-            cluster.await_line(node, "cli.waits_for_plaintext_cluster")
-            cluster.processes[node].terminate()
-            self.assertEqual(cluster.processes[node].wait(60), 1)
-            self.assertNotIn("cli.serving", cluster.log(node))
 
 
-class ThirdRelease(Release):
+class ThirdRelease(ThreeZones):
     release = THIRD
-    restores_before_upgrade = True
 
-    def test_commands_flags_and_keys(self):
-        self.check_names()
+    def unpack(self):
+        manifest = super().unpack()
+        self.cluster.go_back_to_recording()
+        return manifest
 
     def test_cluster(self):
-        cluster = self.cluster
-        manifest = cluster.unpack("cluster")
-        cluster.go_back_to_recording()
+        cluster, manifest = self.cluster, self.unpack()
         mounts = manifest["mounts"]
         protections = [Protection(cluster, mount) for mount in mounts if "stages" in mount]
         self.assertEqual(len(protections), 2)
         self.verify_backups()
-        cluster.start(*NODES)
+        self.start()
         self.check_files(mounts)
         self.check_records(manifest)
         for protection in protections:
             protection.check_replica()
             self.add_files([protection.mount], "first")
-            protection.check(self.restores_before_upgrade)
-        self.check_before_upgrade(manifest)
-        self.check_upgrade(mounts)
+            protection.check(restores=False)  # they take long, and the same points are restored below
+        self.check_first_turn(manifest)
+        self.finalize()
+        self.check_whole(mounts)
         self.check_records(manifest)
-        self.check_after_upgrade(manifest)
+        self.check_second_turn(manifest)
         for protection in protections:
             protection.check_restore_in_place("flushed")
             protection.check()
         self.verify_backups()
-        self.check_json_and_metrics(mounts[0]["id"])
+        self.check_interface()
         for protection in protections:
             protection.check_deletion()
         self.check_files(mounts)
@@ -378,10 +290,13 @@ class ThirdRelease(Release):
         self.assert_no_alarm(*NODES)
         self.check_last(manifest)
 
-    def check_before_upgrade(self, manifest):
-        """This and the next two are for what later releases add."""
+    def check_first_turn(self, manifest):
+        """This and the next three are for what later releases add."""
 
-    def check_after_upgrade(self, manifest):
+    def check_second_turn(self, manifest):
+        pass
+
+    def check_interface(self):
         pass
 
     def check_last(self, manifest):
@@ -399,25 +314,17 @@ class ThirdRelease(Release):
 
 class FourthRelease(ThirdRelease):
     release = FOURTH
-    restores_before_upgrade = False  # they take long, and the same points are restored afterwards
 
-    def check_before_upgrade(self, manifest):
+    def check_first_turn(self, manifest):
         blobs = Blobs(self.cluster, manifest["blobs"])
         blobs.check_files()
         blobs.check_classes()
         blobs.change(0)
         Leases(self.cluster, manifest["leases"]).check(0)
         audit.check(self.cluster, manifest["audit"], self.assert_contains, "first")
-        self.check_refusals_before_upgrade(manifest)
         self.cluster.admin("fsck")
 
-    def check_refusals_before_upgrade(self, manifest):
-        fs = manifest["mounts"][0]["id"]
-        for words in (("user-groups", "set", "--passwd", "/etc/passwd", "--group", "/etc/group"), ("fs", "update", fs, "--user-groups", "on"),
-                      ("quota", "set", fs, "--each-in", "/", "--files", 9)):
-            self.assert_refused("before `openefs cluster upgrade`", *words, "--config", self.cluster.config("control-1"))
-
-    def check_after_upgrade(self, manifest):
+    def check_second_turn(self, manifest):
         blobs = Blobs(self.cluster, manifest["blobs"])
         blobs.check_files()
         blobs.change(1)
@@ -443,11 +350,12 @@ class FourthReleaseOnOneHost(Release):
         mounts, leases = manifest["mounts"], Leases(host, manifest["leases"])
         seconds_ahead = manifest["killed_at"] - time.time()  # the day of the kept file has only begun
         host.set_clock(seconds_ahead)
-        host.start(*host.nodes)
+        self.start()
         self.check_files(mounts)
         self.assertEqual(self.count_nameless(mounts, leases), 2)  # "kept" and "registered"
         leases.check(0)
-        self.check_upgrade(mounts)
+        self.finalize()
+        self.check_whole(mounts)
         leases.check_kept_is_stale()
         leases.check(1)
         leases.check_registered_open(then_close=True)

@@ -7,12 +7,10 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 SOURCE = HERE.parent.parent
 FIRST, SECOND, THIRD, FOURTH, FIFTH = "4417d8a", "dfcfc7c9", "7d5d84a7", "373c7fd2", "9d6fe1e5"
+LAST = FIFTH  # the only one from which an upgrade rolls
 FEATURE_VERSIONS = {FIRST: 1, SECOND: 27, THIRD: 28, FOURTH: 29, FIFTH: 30}
 
 sys.path += [str(SOURCE / "tests" / folder) for folder in ("cli", "backup")]
+launcher = importlib.import_module("launcher")
 logged_violations = importlib.import_module("violations").logged_violations
 wait_for = importlib.import_module("waiting").wait_for
-
-
-def is_from(release, oldest):
-    return FEATURE_VERSIONS[release] >= FEATURE_VERSIONS[oldest]
