@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <map>
+#include <optional>
 #include <regex>
 #include <set>
 #include <string>
@@ -28,6 +29,12 @@ const std::map<std::string, std::vector<std::string>> kMayInclude = {
     {"csi",
      {"server/relay/", "control/web/http/", "control/file_systems/quotas/quota_text.h", "common/",
       "proto/"}},
+};
+
+// The areas of a folder, lowest first. Each includes only those before it.
+const std::map<std::string, std::vector<std::string>> kAreas = {
+    {"control", {"web", "core", "cluster", "file_systems", "backup", "health", "api", "role"}},
+    {"host", {"connection", "setup", "stores", "membership", "recovery", "roles", "kubernetes"}},
 };
 
 // All of metadata/ that other roles may depend on.
@@ -57,10 +64,20 @@ bool StartsWithAny(const std::string& path, const std::vector<std::string>& pref
                              [&](const std::string& prefix) { return path.starts_with(prefix); });
 }
 
+// The position of the area of `path` in its folder's list. None: it lies in no area.
+std::optional<std::ptrdiff_t> LevelOf(const std::string& path) {
+  const std::string folder = FolderOf(path);
+  const std::vector<std::string>& areas = kAreas.at(folder);
+  const auto area = std::ranges::find(areas, FolderOf(path.substr(folder.size() + 1)));
+  return area == areas.end() ? std::nullopt : std::optional(area - areas.begin());
+}
+
 bool MayInclude(const SourceFile& file, const std::string& include) {
   const std::string target = FolderOf(include);
   const std::vector<std::string> folders = SourceFolders();
   const bool ours = std::find(folders.begin(), folders.end(), target) != folders.end();
+  if (target == file.folder && kAreas.contains(target))
+    return LevelOf(include) <= LevelOf(file.path);
   if (!ours || target == file.folder) return true;
   if (include.starts_with(kGenerator)) return file.folder == "cli" || file.folder == "tests";
   if (kLeaves.contains(target)) return false;
@@ -210,6 +227,23 @@ TEST_CASE("folders include only what the architecture allows") {
   }
 }
 
+TEST_CASE("control/ and host/ consist of their areas, and so do their tests") {
+  for (const SourceFile& file : Sources()) {
+    const bool is_test = file.folder == "tests";
+    const std::string path = is_test ? file.path.substr(file.folder.size() + 1) : file.path;
+    if (!kAreas.contains(FolderOf(path)) || LevelOf(path).has_value()) continue;
+    if (is_test && path.starts_with(FolderOf(path) + "/support/")) continue;
+    FAIL_CHECK(file.path << " lies in no area");
+  }
+}
+
+TEST_CASE("the libraries parse no command line") {
+  for (const SourceFile& file : Sources()) {
+    if (file.folder != "cli" && file.code.find("CLI::") != std::string::npos)
+      FAIL_CHECK(file.path << " uses CLI11");
+  }
+}
+
 TEST_CASE("what the metadata's operations share lies below them") {
   for (const SourceFile& file : Sources()) {
     const bool below = file.path.starts_with("metadata/state/") ||
@@ -233,6 +267,14 @@ TEST_CASE("the table of dependencies tells right from wrong") {
   CHECK_FALSE(MayInclude(server, "control/file_systems/provisioning/bootstrap.h"));
   CHECK_FALSE(MayInclude(server, "tests/common/temp_dir.h"));
   CHECK_FALSE(MayInclude(server, "bench/generator/runner.h"));
+  const SourceFile job{.path = "control/backup/a.cc", .folder = "control", .text = "", .code = ""};
+  CHECK(MayInclude(job, "control/core/records/draft.h"));
+  CHECK_FALSE(MayInclude(job, "control/api/dispatcher.h"));
+  CHECK_FALSE(MayInclude(job, "host/setup/units.h"));
+  const SourceFile host{.path = "host/setup/a.cc", .folder = "host", .text = "", .code = ""};
+  CHECK(MayInclude(host, "control/api/dispatcher.h"));
+  CHECK_FALSE(MayInclude(host, "host/roles/shutdown.h"));
+  CHECK_FALSE(MayInclude(host, "cli/output/report.h"));
   const SourceFile command{.path = "cli/a.cc", .folder = "cli", .text = "", .code = ""};
   CHECK(MayInclude(command, "bench/generator/runner.h"));
   CHECK_FALSE(MayInclude(command, "bench/other.h"));
