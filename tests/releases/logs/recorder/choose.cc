@@ -1,0 +1,198 @@
+// Chooses among captured logs, and records what this tree's state machine makes of them.
+//
+//   choose_logs ARCHIVE < LIST
+//
+// Each line of LIST has a captured file, the versions to replay it at and its origin, with tabs
+// between them. The survey of a file is kept beside it, so a second run is quick.
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <iostream>
+#include <queue>
+#include <string>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "absl/functional/function_ref.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
+#include "common/check.h"
+#include "common/violations.h"
+#include "tests/releases/logs/archive.h"
+#include "tests/releases/logs/recorder/behaviours.h"
+#include "tests/releases/logs/recorder/variants.h"
+#include "tests/releases/logs/replayer.h"
+
+namespace openefs::old_logs {
+namespace {
+
+// Of all chosen logs, in the unit of Sighting::cost.
+constexpr uint64_t kCostBudget = 14'000'000;
+
+// The head of a variant's sightings in a survey's file.
+struct SurveyHead {
+  Variant variant;
+  int captured_entries = 0;
+  uint32_t sightings = 0;
+};
+
+struct Candidate {
+  std::string path;
+  std::string origin;
+  SurveyHead head;
+  std::vector<Sighting> sightings;
+  Sighting chosen_to = {};  // its first `entries` are chosen
+};
+
+Log ReadCaptured(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  Log log;
+  OPENEFS_CHECK(log.ParseFromIstream(&file));
+  return log;
+}
+
+void Truncate(int entries, Log* log) {
+  log->mutable_entries()->DeleteSubrange(entries, log->entries_size() - entries);
+}
+
+// Planted damage stops the process at versions that check no invariants.
+void InChildProcess(absl::FunctionRef<void()> work) {
+  const pid_t child = fork();
+  OPENEFS_CHECK(child >= 0);
+  if (child == 0) {
+    work();
+    std::_Exit(0);
+  }
+  OPENEFS_CHECK(waitpid(child, nullptr, 0) == child);
+}
+
+void WriteSurvey(const std::string& path, const std::vector<uint32_t>& versions) {
+  std::ofstream file(path + ".survey", std::ios::binary);
+  Log captured = ReadCaptured(path);
+  const Log newest = MakeLog(captured, {versions.back(), versions.back()});
+  const int left_out = newest.entries_size() - UsefulEntries(newest);
+  Truncate(captured.entries_size() - left_out, &captured);
+  for (const Variant variant : VariantsFrom(versions)) {
+    InChildProcess([&] {
+      const std::vector<Sighting> sightings = Survey(MakeLog(captured, variant));
+      const SurveyHead head{variant, captured.entries_size(),
+                            static_cast<uint32_t>(sightings.size())};
+      file.write(reinterpret_cast<const char*>(&head), sizeof head);
+      file.write(reinterpret_cast<const char*>(sightings.data()),
+                 static_cast<std::streamsize>(sightings.size() * sizeof(Sighting)));
+      file.flush();
+    });
+  }
+}
+
+std::vector<Candidate> ReadCandidates(std::istream& list) {
+  std::vector<std::vector<std::string>> lines;
+  for (std::string line; std::getline(list, line);) {
+    const std::vector<std::string>& columns = lines.emplace_back(absl::StrSplit(line, '\t'));
+    std::vector<uint32_t> versions;
+    for (const absl::string_view version : absl::StrSplit(columns.at(1), ',')) {
+      OPENEFS_CHECK(absl::SimpleAtoi(version, &versions.emplace_back()));
+    }
+    if (std::filesystem::exists(columns[0] + ".survey")) continue;
+    InChildProcess([&] { WriteSurvey(columns[0], versions); });
+  }
+  std::vector<Candidate> candidates;
+  for (const std::vector<std::string>& columns : lines) {
+    std::ifstream file(columns[0] + ".survey", std::ios::binary);
+    for (SurveyHead head; file.read(reinterpret_cast<char*>(&head), sizeof head);) {
+      std::vector<Sighting> sightings(head.sightings);
+      file.read(reinterpret_cast<char*>(sightings.data()),
+                static_cast<std::streamsize>(sightings.size() * sizeof(Sighting)));
+      OPENEFS_CHECK(file.good());
+      candidates.push_back({columns[0], columns.at(2), head, std::move(sightings)});
+    }
+  }
+  return candidates;
+}
+
+// How far to extend a candidate's chosen entries, and the worth that each unit of cost then adds.
+std::pair<double, Sighting> BestExtension(const Candidate& candidate,
+                                          const absl::flat_hash_set<uint64_t>& shown) {
+  std::pair<double, Sighting> best;
+  double worth = 0;
+  for (const Sighting& sighting : candidate.sightings) {
+    if (shown.contains(sighting.behaviour)) continue;
+    worth += sighting.worth;
+    const double yield = worth / static_cast<double>(sighting.cost - candidate.chosen_to.cost);
+    if (yield > best.first) best = {yield, sighting};
+  }
+  return best;
+}
+
+// The greedy algorithm for budgeted maximum coverage, with lazy evaluation.
+void Choose(std::vector<Candidate>& candidates) {
+  absl::flat_hash_set<uint64_t> shown;
+  std::priority_queue<std::pair<double, size_t>> queue;
+  for (size_t i = 0; i < candidates.size(); ++i) queue.emplace(HUGE_VAL, i);
+  for (uint64_t spent = 0; !queue.empty() && spent < kCostBudget;) {
+    const size_t i = queue.top().second;
+    queue.pop();
+    Candidate& candidate = candidates[i];
+    const auto [yield, end] = BestExtension(candidate, shown);
+    if (yield == 0) continue;
+    if (!queue.empty() && yield < queue.top().first) {
+      queue.emplace(yield, i);
+      continue;
+    }
+    spent += end.cost - candidate.chosen_to.cost;
+    candidate.chosen_to = end;
+    for (const Sighting& sighting : candidate.sightings) {
+      if (sighting.entries <= end.entries) shown.insert(sighting.behaviour);
+    }
+    queue.emplace(HUGE_VAL, i);
+  }
+  const size_t chosen = shown.size();
+  for (const Candidate& candidate : candidates) {
+    for (const Sighting& sighting : candidate.sightings) shown.insert(sighting.behaviour);
+  }
+  std::cout << "the chosen logs show " << chosen << " of " << shown.size() << " behaviours\n";
+}
+
+Log Record(const Candidate& candidate) {
+  Log captured = ReadCaptured(candidate.path);
+  captured.set_origin(candidate.origin);
+  Truncate(candidate.head.captured_entries, &captured);
+  Log log = MakeLog(captured, candidate.head.variant);
+  Truncate(static_cast<int>(candidate.chosen_to.entries), &log);
+  Replayer replayer(log.group());
+  for (Entry& entry : *log.mutable_entries()) {
+    replayer.Plant(entry);
+    *entry.mutable_outcome() = replayer.Apply(entry, replayer.Try(entry, replayer.version()));
+  }
+  return log;
+}
+
+absl::Status RecordArchive(const std::string& path) {
+  SetViolationHandler([](const std::string&) {});
+  std::vector<Candidate> candidates = ReadCandidates(std::cin);
+  Choose(candidates);
+  Archive archive;
+  int entries = 0;
+  for (const Candidate& candidate : candidates) {
+    if (candidate.chosen_to.entries == 0) continue;
+    entries += (*archive.add_logs() = Record(candidate)).entries_size();
+  }
+  std::cout << archive.logs_size() << " logs with " << entries << " entries\n";
+  return WriteArchive(path, archive);
+}
+
+}  // namespace
+}  // namespace openefs::old_logs
+
+int main(int argc, char** argv) {
+  const absl::Status status = argc == 2
+                                  ? openefs::old_logs::RecordArchive(argv[1])
+                                  : absl::InvalidArgumentError("usage: choose_logs ARCHIVE < LIST");
+  if (!status.ok()) std::cerr << status << "\n";
+  return status.ok() ? 0 : 1;
+}
