@@ -13,6 +13,9 @@ namespace openefs::old_logs {
 // The feature versions that releases stored.
 inline constexpr std::array<uint32_t, 6> kStoredVersions = {1, 10, 27, 28, 29, 30};
 
+// From this version on, entries bring the rows of unlogged steps.
+inline constexpr uint32_t kFirstVersionWithSteps = 6;
+
 inline constexpr uint32_t kNeverLogged = UINT32_MAX;
 
 // The first version of each operation, by its name.

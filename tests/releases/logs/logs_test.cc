@@ -40,7 +40,7 @@ void NoteEvents(const Entry& entry, const Trial& trial, std::set<std::string>* e
 std::set<std::string> RequiredAt(uint32_t version) {
   std::set<std::string> required = {"a new term", "several segments"};
   if (version >= metadata::kRulesBoundedWork) required.insert("a pause");
-  if (version >= metadata::kRulesUnlogged) required.insert({"unlogged rows", "recovered steps"});
+  if (version >= kFirstVersionWithSteps) required.insert({"unlogged rows", "recovered steps"});
   if (version != kStoredVersions.back()) required.insert("a raise in mid-log");
   for (const auto& [name, first_version] : FirstVersions()) {
     if (first_version <= version) required.insert(name);

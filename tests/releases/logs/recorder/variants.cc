@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "metadata/rules.h"
 #include "tests/releases/logs/logged_operations.h"
 
 namespace openefs::old_logs {
@@ -33,7 +32,7 @@ Entry RaiseEntry(GroupId group, uint64_t term, uint32_t version) {
 
 // False: nothing is left of the entry.
 bool Restrict(uint32_t version, Entry* entry) {
-  const bool has_steps = version >= metadata::kRulesUnlogged;
+  const bool has_steps = version >= kFirstVersionWithSteps;
   if (entry->recovered()) return has_steps;
   if (entry->data().empty()) return true;
   pb::MetadataEntry captured;
