@@ -172,7 +172,7 @@ class FirstRelease(ThreeZones):
         for mount in mounts:
             create = "mount-target", "create", mount["id"], "--zone", "az-a", "--json", "--config", cluster.config("control-1")
             made = wait_for(lambda: cluster.attempt(*create).stdout, "the API knows the file system")
-            mount.update(address=json.loads(made)["IpAddress"], path="/")
+            mount.update(address=json.loads(made)[0]["IpAddress"], path="/")
 
     def test_cluster(self):
         cluster, mounts = self.cluster, self.unpack()["mounts"]
