@@ -34,8 +34,9 @@ class SystemGroup final : public MetadataClient {
       if (request->operations(0).has_list_record_changes()) refusal = refusal_;
       if (refusal.ok()) Serve(*request, response.get());
     }
-    if (!refusal.ok()) return done(refusal);
-    done(std::move(response));
+    if (refusal.ok()) return done(std::move(response));
+    ++refused;
+    done(refusal);
   }
 
   // What who asks for changes hears from now on, unless it is OK.
@@ -53,6 +54,7 @@ class SystemGroup final : public MetadataClient {
 
   std::atomic<bool> holds_polls = false;  // for ever
   std::atomic<int> held_polls = 0;
+  std::atomic<int> refused = 0;
 
  private:
   void Serve(const pb::SegmentRequest& request, pb::SegmentResponse* response)
@@ -151,10 +153,13 @@ TEST_CASE("long polls: a refresh of the records overtakes one") {
   CHECK(w.watcher.Find("a/2").value == "two");
 }
 
-TEST_CASE("a record watcher of a cluster that has no records yet") {
+TEST_CASE("a record watcher does not take a refusal for a cluster without records") {
   SystemGroup group;
   group.Refuse(absl::InvalidArgumentError("operation unset"));
   RecordWatcher watcher(&group, {"a/"}, [](const auto&) {});
+  Await([&] { return group.refused >= 2; });
+  CHECK_FALSE(watcher.complete());
+  group.Refuse(absl::OkStatus());
   Await([&] { return watcher.complete(); });
   CHECK(watcher.Find("a/1").revision == 0);
 }
