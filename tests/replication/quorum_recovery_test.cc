@@ -38,7 +38,7 @@ TEST_CASE("a survey tells the term of the last entry, if the log has that entry"
   const ReplicaNodeOptions options{.node_id = 1, .cluster_id = "c", .directory = directory.path()};
   GroupWrite write;
   write.hard_state = {.term = 9, .commit = 2};
-  write.entries = {{1, 2}, {2, 2}, {3, 5}};
+  write.entries = {{1, 2, {}, {}}, {2, 2, {}, {}}, {3, 5, {}, {}}};
   const auto log = [&] {
     return LogStore::Open({.directory = directory.path(), .node_id = 1, .cluster_id = "c"}).value();
   };

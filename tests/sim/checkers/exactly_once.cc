@@ -3,7 +3,6 @@
 #include "absl/strings/str_cat.h"
 #include "metadata/contract/replay_slots.h"
 #include "metadata/kv/transaction.h"
-#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/service/early_answer.h"
 #include "metadata/service/joined_requests.h"
@@ -21,10 +20,6 @@ std::string LastingResults(pb::SegmentResponse response) {
   return response.SerializeAsString();
 }
 
-bool MayBeStep(const pb::SegmentRequest& request) {
-  return metadata::MayStayUnlogged(request, metadata::kNewestRules);
-}
-
 std::string Describe(const pb::SegmentRequest& request) {
   return absl::StrCat("sequence id ", request.slot().sequence_id(), " of slot ",
                       request.slot().slot(), ": ", request.ShortDebugString());
@@ -36,7 +31,7 @@ std::string Describe(const pb::SegmentRequest& request) {
 // owner's seqid. What is lost or doubled there shows as BAD_SEQID in the history.
 bool ExactlyOnce::IsJudged(const pb::SegmentRequest& request) const {
   return request.has_slot() && !metadata::IsReplayKey(request.slot()) &&
-         !(steps_may_be_lost_ && MayBeStep(request));
+         !(steps_may_be_lost_ && metadata::MayStayUnlogged(request));
 }
 
 void ExactlyOnce::Executed(const pb::SegmentRequest& request, const pb::SegmentResponse& response,
@@ -58,7 +53,7 @@ void ExactlyOnce::Acknowledged(const pb::SegmentRequest& request,
   const std::string key = metadata::JoinedRequests::KeyOf(request);
   auto found = requests_.find(key);
   if (found == requests_.end()) {
-    if (!MayBeStep(request)) {
+    if (!metadata::MayStayUnlogged(request)) {
       throw Violation("acknowledged, but in no committed entry: " + Describe(request));
     }
     // Whatever comes of a copy, it has had its effect.
