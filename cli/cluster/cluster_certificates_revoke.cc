@@ -61,9 +61,7 @@ absl::Status RevokeCertificates(const RevokeCertificatesOptions& options) {
   if (!survey.ok()) return survey.status();
   if (!survey->CanRevoke()) {
     return absl::FailedPreconditionError(
-        survey->cluster.security == nullptr
-            ? "this cluster uses plaintext connections, so it has no certificates to revoke"
-            : "finalize the upgrade first: openefs cluster upgrade");
+        "this cluster uses plaintext connections, so it has no certificates to revoke");
   }
   const absl::StatusOr<control::Inventory> selected = SelectNodesToRevoke(options, survey->nodes);
   if (!selected.ok()) return selected.status();

@@ -120,7 +120,6 @@ absl::Status RemoveDeadHost(const ReplaceHostOptions& options, HostSurvey& surve
     SafePrintf("removed %s\n", calls::FormatNodeName(node));
     std::fflush(stdout);
   }
-  if (!survey.has_records) return absl::OkStatus();
   metadata::RecordStore records(survey.cluster.client.get());
   for (const std::string& address : addresses) {
     if (auto resumed = control::ResumeRestarts(records, address); !resumed.ok()) return resumed;

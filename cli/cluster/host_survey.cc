@@ -43,9 +43,6 @@ absl::StatusOr<HostSurvey> SurveyHosts(const ClusterLocation& location) {
   absl::StatusOr<pb::ClusterState> state = control::GetClusterState(*cluster->client);
   if (!state.ok()) return state.status();
   HostSurvey survey{*std::move(cluster), *std::move(replicas), *std::move(state)};
-  const auto system = survey.replicas.LeadersView(kSystemGroup);
-  if (!system.ok()) return system.status();
-  survey.has_records = system->rules() > 1;
   absl::StatusOr<control::NodeLocations> registered = control::NodeLocations();
   if (survey.CanRevoke()) {
     metadata::RecordStore records(survey.cluster.client.get());

@@ -14,10 +14,8 @@ struct HostSurvey {
   pb::ClusterState state;
   control::Inventory nodes = {};
   calls::NodeNames revoked = {};
-  // False at feature version 1.
-  bool has_records = true;
 
-  bool CanRevoke() const { return has_records && cluster.security != nullptr; }
+  bool CanRevoke() const { return cluster.security != nullptr; }
 };
 
 absl::StatusOr<HostSurvey> SurveyHosts(const ClusterLocation& location);
