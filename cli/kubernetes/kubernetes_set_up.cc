@@ -10,8 +10,6 @@
 namespace openefs::cli {
 namespace {
 
-constexpr int64_t kSetUpPatienceMs = 60'000;
-
 void AddSecretOptions(CLI::App& set_up, SecretOptions* options) {
   set_up.add_option("--root-key-secret", options->root_key, "Secret of the root key")->required();
   set_up.add_flag("--generate-root-key", options->generates_root_key,
@@ -55,8 +53,7 @@ void AddKubernetesSetUpCommand(CLI::App& kubernetes, int* exit_code) {
                      "A role and its configuration keys, to check");
   AddSecretOptions(*set_up, &options->secrets);
   set_up->callback([options, exit_code] {
-    const auto api = KubernetesClient::InPod(kSetUpPatienceMs);
-    const absl::Status status = api.ok() ? SetUpRelease(*options, **api, Terminal()) : api.status();
+    const absl::Status status = SetUpRelease(*options, Terminal());
     *exit_code = status.ok() ? 0 : ReportError(status);
   });
 }

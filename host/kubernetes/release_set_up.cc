@@ -17,6 +17,8 @@
 namespace openefs {
 namespace {
 
+constexpr int64_t kSetUpPatienceMs = 60'000;
+
 // Records the change, unless it or the Secrets are refused.
 absl::Status ProvideKeysAndRecord(KubernetesClient& api, const SetUpOptions& options,
                                   ClusterRecord before, bool has_volumes,
@@ -118,11 +120,16 @@ absl::Status SetUpOnVolumes(KubernetesClient& api, const SetUpOptions& options,
 
 }  // namespace
 
-absl::Status SetUpRelease(const SetUpOptions& options, KubernetesClient& api, Remarks& remarks) {
+absl::Status SetUpRelease(const SetUpOptions& options, Remarks& remarks) {
   for (const Role role : {Role::kMetadata, Role::kDataNode, Role::kFrontend, Role::kControl}) {
     if (!options.settings.contains(RoleName(role))) continue;
     OPENEFS_RETURN_IF_ERROR(CheckPodSettings(role, options.settings.at(RoleName(role))));
   }
+  OPENEFS_ASSIGN_OR_RETURN(const auto api, KubernetesClient::InPod(kSetUpPatienceMs));
+  return SetUpRelease(options, *api, remarks);
+}
+
+absl::Status SetUpRelease(const SetUpOptions& options, KubernetesClient& api, Remarks& remarks) {
   OPENEFS_ASSIGN_OR_RETURN(const ClusterRecord before, ReadClusterRecord(api, options.name));
   return options.volumes.storage_class.empty() ? SetUpOnNodes(api, options, before, remarks)
                                                : SetUpOnVolumes(api, options, before, remarks);

@@ -27,6 +27,8 @@ struct SetUpOptions {
 };
 
 // It runs before each installation and upgrade, and can be repeated.
+absl::Status SetUpRelease(const SetUpOptions& options, Remarks& remarks);
+// Its part that calls Kubernetes.
 absl::Status SetUpRelease(const SetUpOptions& options, KubernetesClient& api, Remarks& remarks);
 
 }  // namespace openefs
