@@ -75,9 +75,7 @@ class HoldingWalk {
   bool Take(const pb::HoldingsResult& result) {
     for (const pb::Holding& holding : result.holdings()) {
       if (IsFull()) return false;
-      // A leader of release 0.2.0 lists opens when it is asked for kept files.
-      if (kind_ != pb::Holding::KEPT || holding.kept_until_ms() != 0)
-        page_.holdings.push_back(holding);
+      page_.holdings.push_back(holding);
       after_ = holding.position();
     }
     after_ = result.next();

@@ -51,7 +51,7 @@ class Copy final : public SynchronousOperation {
                   xdr::Writer& reply) override {
     context.io.message_bytes += result.copy().metadata_bytes();
     reply.U32(0);  // no wr_callback_id
-    // Below feature version 29 more may have been copied. The client then copies that part again.
+    // A result stored below feature version 29 may be larger. The client copies that part again.
     reply.U64(std::min(result.copy().count(), kMaxCopyBytes));
     reply.U32(FILE_SYNC4);
     reply.FixedOpaque(context.services->write_verifier());
