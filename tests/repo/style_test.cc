@@ -42,6 +42,9 @@ const std::vector<Ban>& Bans() {
       {R"(\brocksdb::ReadOptions( \w+;|\(|\{)|\bNewIterator\(\{)",
        "use RocksReadOptions: with the defaults a scan can lose an error",
        {"common/rocks_read_options.h"}},
+      {R"(\bkRules[A-Z])",
+       "use RequireFeature of metadata/contract/features.h",
+       {"metadata/", "tests/", "bench/"}},
       {R"(\bDeleteRange\()", "delete row by row: reads ignore range deletions", {}},
   };
   return *bans;

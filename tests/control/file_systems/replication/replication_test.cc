@@ -1,3 +1,4 @@
+#include <boost/json/serialize.hpp>
 #include <functional>
 
 #include "control/core/scheduler/stopped_jobs.h"
