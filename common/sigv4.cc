@@ -7,7 +7,6 @@
 
 #include "absl/strings/escaping.h"
 #include "common/check.h"
-#include "common/crypto/sha256.h"
 
 namespace openefs {
 namespace {
@@ -43,8 +42,11 @@ std::string SignSigv4(std::string_view secret, const SigningScope& scope, std::s
         std::string_view(scope.service), std::string_view(kTermination)}) {
     key = HmacSha256(key, part);
   }
-  const std::string to_sign = std::string(kAlgorithm) + "\n" + std::string(time) + "\n" +
-                              scope.Text() + "\n" + Sha256Hex(canonical_request);
+  std::string digest(SHA256_DIGEST_LENGTH, '\0');  // common/crypto lies above this folder
+  SHA256(Unsigned(canonical_request), canonical_request.size(),
+         reinterpret_cast<unsigned char*>(digest.data()));
+  const std::string to_sign =
+      std::string(kAlgorithm) + "\n" + std::string(time) + "\n" + scope.Text() + "\n" + Hex(digest);
   return Hex(HmacSha256(key, to_sign));
 }
 

@@ -19,8 +19,6 @@ namespace {
 // The files that may look into a message, and in how many statements.
 std::map<std::string, int> AllowedTextMatches() {
   return {
-      // Fallbacks for peers of release 7d5d84a7.
-      {"common/calls/grpc_status.cc", 1},
       // The message of "not the leader" is a node id and no text.
       {"control/cluster/nodes/replica_admin.cc", 1},
       {"metadata/client/metadata_client.cc", 1},
