@@ -63,6 +63,8 @@ absl::StatusOr<std::string> MakeRootKeyForRoles(const std::string& config_dir) {
 }
 
 absl::StatusOr<std::string> InstallRootKey(const std::string& config_dir, const std::string& key) {
+  const absl::StatusOr<SealingKey> given = ParseRootKey(key);
+  if (!given.ok()) return given.status();
   const absl::StatusOr<std::string> path = PathIn(config_dir);
   if (!path.ok()) return path;
   const absl::Status written =
@@ -70,8 +72,6 @@ absl::StatusOr<std::string> InstallRootKey(const std::string& config_dir, const 
   if (!written.ok() && !absl::IsAlreadyExists(written)) return written;
   const absl::StatusOr<SealingKey> there = ReadRootKey(*path);
   if (!there.ok()) return there.status();
-  const absl::StatusOr<SealingKey> given = ParseRootKey(key);
-  if (!given.ok()) return given.status();
   if (Opens(*there, *given) && Opens(*given, *there)) return HandOver(*path);
   return absl::FailedPreconditionError(absl::StrCat(
       *path, " is another cluster's, or out of date: move it away, if nothing needs it any more"));
