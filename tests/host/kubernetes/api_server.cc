@@ -84,7 +84,9 @@ control::HttpResponse KubernetesServer::Answer(const control::HttpRequest& reque
     if (TextAt(body, version) != TextAt(present, version)) return {409, {}, "{}"};
     Store(path, body);
   }
-  if (request.method == "PATCH") Store(path, Patched(present, body));
+  // A patch without an effect makes no new version.
+  if (request.method == "PATCH" && Patched(present, body) != present)
+    Store(path, Patched(present, body));
   if (request.method == "DELETE") objects_.erase(path);
   return {200, {}, boost::json::serialize(present)};
 }
