@@ -27,7 +27,7 @@ struct GroupFacts {
   GroupId group = 0;
   NodeId self = 0;
   // NOT_FOUND: the node has none. Otherwise it need not be inspected if a peer leads.
-  absl::StatusOr<metadata::SurvivingReplica> own = absl::NotFoundError("there is no store");
+  absl::StatusOr<metadata::SurvivingReplica> own = absl::UnknownError("it was not inspected");
   PeerReplicas peers = {};
   bool is_repaired = false;  // just now, so it cannot go on as it is
 };

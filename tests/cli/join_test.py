@@ -349,7 +349,7 @@ class JoinTest(Hosts):
 
     def test_a_refused_join_adds_no_role_and_touches_no_disk(self):
         first, new = self.hosts[0], self.hosts[5]
-        subnet = f"--subnet={ZONES[0]}={first.address.rsplit('.', 1)[0]}.0/25"
+        subnet = f"--subnet={ZONES[0]}={new.address.rsplit('.', 1)[0]}.0/25"
         code, _, errors = first.set_up("init", *first.options(ZONES[0]), "--hosts", "1", subnet)
         self.assertEqual(code, 0, errors)
         token, of_disks, revoked = (self.token(first, "create", *roles) for roles in ([], ["--roles", "datanode"], ["--roles", "datanode,frontend"]))

@@ -126,6 +126,8 @@ TEST_CASE("recovery plan: not even --force takes a group that is led, damaged, e
   CHECK_FALSE(why().empty());
   facts.peers[2].is_leader = true;
   CHECK(why() == "node 2 leads it");
+  facts.own = GroupFacts().own;
+  CHECK(why() == "node 2 leads it");
   facts.own = absl::NotFoundError("none");
   CHECK(why() == "none");
 }
