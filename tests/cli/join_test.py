@@ -352,7 +352,7 @@ class JoinTest(Hosts):
         subnet = f"--subnet={ZONES[0]}={new.address.rsplit('.', 1)[0]}.0/25"
         code, _, errors = first.set_up("init", *first.options(ZONES[0]), "--hosts", "1", subnet)
         self.assertEqual(code, 0, errors)
-        token, of_disks, revoked = (self.token(first, "create", *roles) for roles in ([], ["--roles", "datanode"], ["--roles", "datanode,frontend"]))
+        token, of_disks, revoked = (self.token(first, "create", *roles) for roles in (["--hosts", "2"], ["--roles", "datanode"], ["--roles", "datanode,frontend"]))
         self.token(first, "revoke", next(line.split()[0] for line in self.token(first, "list").splitlines() if "datanode,frontend" in line))
         os.makedirs(first.path("second"))
         for host, why, *words in (
