@@ -96,7 +96,8 @@ TEST_CASE_METHOD(FirstHostFixture, "init plan: a relative --data-dir gives a val
 TEST_CASE_METHOD(FirstHostFixture,
                  "init plan: bad options are refused before anything is written") {
   const auto refuses = [this](const std::string& words, const auto& change) {
-    options = {Options()};
+    options = InitOptions();
+    options.host = Options();
     change(options.host);
     CHECK_THAT(Refusal(), Contains(words));
   };

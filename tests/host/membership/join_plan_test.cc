@@ -116,7 +116,9 @@ TEST_CASE_METHOD(JoiningHost,
 }
 
 TEST_CASE_METHOD(JoiningHost, "join plan: a host of another cluster is refused") {
-  written = InitCluster({options}, remarks).value().roles;
+  InitOptions first;
+  first.host = options;
+  written = InitCluster(first, remarks).value().roles;
   token.authority = "of another cluster";
   CHECK_THAT(Refusal(), Contains("the token is of another authority"));
   control::Enrolled enrolled;

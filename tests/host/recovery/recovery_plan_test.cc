@@ -35,8 +35,9 @@ ReplicaFacts Collected(const pb::MetadataNodeStatus& status) {
 // On node 1 of five voters, beside the peers with these last indexes.
 GroupFacts GroupOfFive(GroupId group, uint64_t own_index, const std::map<NodeId, uint64_t>& peers) {
   const replication::raft::Configuration members{.voters = {1, 2, 3, 4, 5}};
-  GroupFacts facts{group, 1, metadata::SurvivingReplica{members, own_index, 3, own_index, 1'000}};
-  for (const auto& [node, index] : peers) facts.peers[node] = {members, index, 3, index, 1'000};
+  GroupFacts facts{group, 1,
+                   metadata::SurvivingReplica{members, own_index, 3, own_index, 1'000, ""}};
+  for (const auto& [node, index] : peers) facts.peers[node] = {members, index, 3, index, 1'000, ""};
   return facts;
 }
 
