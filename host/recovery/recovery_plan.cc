@@ -55,14 +55,15 @@ std::string WhyNotCompared(const GroupFacts& facts) {
   return facts.own->last_index == 0 ? "this node's replica is empty" : "";
 }
 
-std::string ObjectionTo(const ReplicaChoice& choice) {
+std::string ObjectionTo(const ReplicaChoice& choice, bool is_intact) {
   if (choice.has_quorum) return "the group has a quorum once this node is started";
   if (choice.better == 0) return "";
-  return absl::StrCat("node ", choice.better, " has a better replica, ",
-                      choice.better_may_lack_changes
-                          ? "but this one may have changes that it lacks. To give those up, run "
-                          : "so run ",
-                      "this command there");
+  const std::string better = absl::StrCat("node ", choice.better, " has a better replica, ");
+  if (!choice.better_may_lack_changes) return better + "so run this command there";
+  if (is_intact)
+    return better + "so run this command there, which may give up this one's last entries";
+  return better +
+         "but this one may have changes that it lacks. To give those up, run this command there";
 }
 
 // This node's configuration may be older than a peer's.
@@ -133,7 +134,7 @@ GroupPlan PlanGroup(GroupFacts facts, bool force) {
   plan.own = FactsOfOwn(facts);
   plan.silent = SilentMembers(plan);
   plan.choice = ChooseReplica(plan.self, *plan.own, plan.peers);
-  const std::string objection = ObjectionTo(plan.choice);
+  const std::string objection = ObjectionTo(plan.choice, plan.own->defect.empty());
   if (!objection.empty() && !force) plan.why_skipped = objection + " (--force overrides this)";
   return plan;
 }

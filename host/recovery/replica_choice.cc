@@ -7,20 +7,26 @@
 namespace openefs {
 namespace {
 
-// Whether `one` may have a committed entry that `other` lacks. Between two logs this is Raft's
-// election restriction: a longer log of an older term ends in entries that were never committed. A
+// Between two logs this is Raft's election restriction: the later term wins over the longer log. A
 // recovery begins a higher term than any election reaches, so the later recovery wins too.
-bool MayHaveMore(const ReplicaFacts& one, const ReplicaFacts& other) {
+bool IsFurther(const ReplicaFacts& one, const ReplicaFacts& other) {
   if (one.last_index == 0 || other.last_index == 0)
     return one.last_change_ms > other.last_change_ms;
   if (one.last_term == 0 || other.last_term == 0) return one.last_index > other.commit_index;
   return std::pair(one.last_term, one.last_index) > std::pair(other.last_term, other.last_index);
 }
 
+// Whether `one` may have a committed entry that `other` lacks. Even the tail of an older term may
+// be committed, by a later leader that reached only lost replicas (figure 8 of the Raft paper).
+bool MayHaveMore(const ReplicaFacts& one, const ReplicaFacts& other) {
+  return IsFurther(one, other) ||
+         (one.last_term < other.last_term && one.last_index > other.commit_index);
+}
+
 bool IsIntact(const ReplicaFacts& replica) { return replica.defect.empty(); }
 
 bool Outranks(const ReplicaFacts& one, const ReplicaFacts& other) {
-  if (IsIntact(one) == IsIntact(other)) return MayHaveMore(one, other);
+  if (IsIntact(one) == IsIntact(other)) return IsFurther(one, other);
   // An intact replica that has not got the group's state yet replaces nothing.
   return IsIntact(one) && one.last_change_ms != 0;
 }
@@ -38,7 +44,7 @@ bool CanBeElected(NodeId node, const PeerReplicas& replicas) {
   const auto grants = [&](NodeId voter) {
     const auto found = replicas.find(voter);
     return found != replicas.end() && found->second.can_vote &&
-           (voter == node || !MayHaveMore(found->second, candidate));
+           (voter == node || !IsFurther(found->second, candidate));
   };
   const auto has_majority = [&](const std::vector<NodeId>& voters) {
     return voters.empty() || 2 * std::ranges::count_if(voters, grants) > std::ssize(voters);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -55,6 +56,14 @@ class RaftModel {
     return std::ranges::mismatch(committed_, nodes_[id - 1].log).in1 - committed_.begin();
   }
 
+  // The same, up to the last entry that was committed by the leader that wrote it. Of others, a
+  // minority cannot always tell which one was committed.
+  size_t CommittedByAuthorOn(NodeId id) const {
+    size_t count = CommittedOn(id);
+    while (count > 0 && !committed_by_author_.contains(count)) --count;
+    return count;
+  }
+
  private:
   using Entries = std::vector<std::pair<uint64_t, int64_t>>;  // term and time
   struct Node {
@@ -102,7 +111,10 @@ class RaftModel {
     std::ranges::sort(matches);
     const size_t held = matches[voters_ / 2];
     if (held <= leader.commit || leader.log[held - 1].first != leader.term) return;
-    leader.commit = held;
+    while (leader.commit < held) {
+      if (leader.log[leader.commit++].first == leader.term)
+        committed_by_author_.insert(leader.commit);
+    }
     if (held > committed_.size()) committed_.assign(leader.log.data(), leader.log.data() + held);
   }
 
@@ -110,6 +122,7 @@ class RaftModel {
   const size_t voters_;
   std::vector<Node> nodes_;
   Entries committed_;
+  std::set<size_t> committed_by_author_;  // indexes
   uint64_t newest_term_ = 0;
   int64_t now_ms_ = 0;
 };
@@ -130,7 +143,7 @@ void CheckChoiceOn(NodeId self, const PeerReplicas& survivors, const RaftModel& 
     if (model.CommittedOn(node) > model.CommittedOn(self))
       REQUIRE(std::ranges::count(choice.ahead, node) == 1);
     if (is_intact(node) && is_intact(chosen) && is_intact(self))
-      REQUIRE(model.CommittedOn(node) <= model.CommittedOn(chosen));
+      REQUIRE(model.CommittedByAuthorOn(node) <= model.CommittedOn(chosen));
   }
   REQUIRE(choice.has_quorum == (2 * votes > model.voters()));
   if (model.CommittedOn(self) > model.CommittedOn(chosen)) REQUIRE(choice.better_may_lack_changes);

@@ -151,6 +151,13 @@ TEST_CASE("recovery plan: after an interruption it does not simply send to an ol
   CHECK_THAT(PlanGroup(facts, false).why_skipped, Contains("may have changes that it lacks"));
 }
 
+TEST_CASE("recovery plan: a deposed leader sends to the later term, and names its own tail") {
+  GroupFacts facts = GroupOfFive(1, 15, {{2, 12}});
+  facts.own->last_term = 2;
+  CHECK_THAT(PlanGroup(facts, false).why_skipped,
+             Contains("so run this command there, which may give up this one's last entries"));
+}
+
 TEST_CASE("recovery plan: members that do not answer are listed, also if only a peer knows them") {
   GroupFacts facts = GroupOfFive(1, 10, {{2, 10}});
   facts.peers[2].members.learners = {6};

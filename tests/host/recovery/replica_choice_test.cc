@@ -57,10 +57,12 @@ TEST_CASE("replica choice: a deposed leader's longer and later log loses to a la
   deposed.last_change_ms = 9'000;
   const ReplicaChoice there = ChooseReplica(1, deposed, {{2, Log(3, 12)}});
   CHECK(there.better == 2);
-  CHECK_FALSE(there.better_may_lack_changes);
   const ReplicaChoice here = ChooseReplica(2, Log(3, 12), {{1, deposed}});
   CHECK(here.better == 0);
-  CHECK(here.ahead.empty());
+  // A still later leader may have committed its tail, unless other entries are committed there.
+  CHECK(there.better_may_lack_changes);
+  CHECK(here.ahead == Nodes{1});
+  CHECK(ChooseReplica(2, Log(3, 15), {{1, deposed}}).ahead.empty());
 }
 
 TEST_CASE("replica choice: entries count that are not applied or known to be committed") {
