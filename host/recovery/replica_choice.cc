@@ -12,7 +12,7 @@ namespace {
 bool IsFurther(const ReplicaFacts& one, const ReplicaFacts& other) {
   if (one.last_index == 0 || other.last_index == 0)
     return one.last_change_ms > other.last_change_ms;
-  if (one.last_term == 0 || other.last_term == 0) return one.last_index > other.commit_index;
+  if (one.last_term == 0 || other.last_term == 0) return one.last_index > other.last_index;
   return std::pair(one.last_term, one.last_index) > std::pair(other.last_term, other.last_index);
 }
 

@@ -114,6 +114,16 @@ TEST_CASE("replica choice: a quarantined peer that tells only its time is compar
   CHECK(ChooseReplica(1, Quarantined(Log(3, 10)), {{2, peer}}).better == 2);
 }
 
+TEST_CASE("replica choice: a store without its log is compared by its index") {
+  ReplicaFacts logged = Quarantined(Log(3, 15));
+  logged.commit_index = 10;
+  const ReplicaFacts store = Quarantined(Log(0, 12));
+  CHECK(ChooseReplica(2, store, {{1, logged}}).better == 1);
+  const ReplicaChoice choice = ChooseReplica(1, logged, {{2, store}});
+  CHECK(choice.better == 0);
+  CHECK(choice.ahead == Nodes{2});
+}
+
 TEST_CASE("replica choice: a standby wins over a stale mirror, but not over a complete one") {
   const ReplicaChoice stale = ChooseReplica(1, FromMirror(100), {{2, Standby(101, 101)}});
   CHECK(stale.better == 2);
