@@ -26,6 +26,9 @@ TestGroup::TestGroup(GroupId group, uint32_t rules, std::unique_ptr<KvEngine> en
 
 pb::SegmentResponse TestGroup::Apply(pb::SegmentRequest request) {
   pb::SegmentResponse response;
+  // A leader answers this from memory, and has heard of no front-end.
+  if (request.operations_size() == 1 && request.operations(0).has_list_front_ends())
+    response.add_results()->mutable_front_ends();
   for (entries = 0; response.results_size() == 0; ++entries) response = ApplyEntry(request);
   return response;
 }

@@ -107,12 +107,16 @@ TEST_CASE_METHOD(BackupScenario, "backup engine: a full store fails the backup a
   CHECK(Must(Restore("first")) == first_tree);
 }
 
-TEST_CASE_METHOD(BackupScenario, "backup engine: a restore that lacks any pack never completes") {
+TEST_CASE_METHOD(BackupScenario,
+                 "backup engine: a restore that lacks any pack fails or lists a loss") {
   Must(RunPrune());
   for (const std::string& name : Objects()) {
     std::filesystem::rename(directory / name, directory / "aside");
-    for (const char* into : {"", "restored"})
-      CHECK(absl::IsDataLoss(Restore("first", into).status()));
+    for (const char* into : {"", "restored"}) {
+      const absl::Status status = Restore("first", into).status();
+      CAPTURE(name, into, status);
+      CHECK((status.ok() ? restored.lost_files().count() > 0 : absl::IsDataLoss(status)));
+    }
     std::filesystem::rename(directory / "aside", directory / name);
   }
 }

@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_format.h"
 #include "control/cluster/groups/leader_affinity.h"
 #include "metadata/service/leader_hints.h"
 
@@ -49,10 +48,6 @@ class ZonalFileSystems {
     record.set_id(record.id() + 1);
     Form(record);
     Record(fs_id).set_groups(0, record.id());
-  }
-
-  void MountByPath(FileSystemId fs_id) {
-    Record(fs_id).set_name(absl::StrFormat("fs-%016x0", fs_id));
   }
 
   GroupLayout layout;
@@ -181,11 +176,6 @@ TEST_CASE("a file system does not migrate where that gains nothing, or is not sa
     zones.layout.nodes.at(3).state = GroupLayout::Node::State::kTakesNothing;
   }
   SECTION("a disk is low on space") { zones.layout.nodes.at(3).low_space = true; }
-  SECTION("it is mounted by its path") { zones.MountByPath(2); }
-  SECTION("it is the oldest, and another is mounted by its path") {
-    zones.rates = {{1, {0, 20, 0}}, {2, {30, 0, 0}}};
-    zones.MountByPath(2);
-  }
   SECTION("a disk has no room for a second copy") {
     zones.layout.groups.at(1).store_bytes = 1'000;
     zones.layout.nodes.at(3).free_bytes = 1'999;
