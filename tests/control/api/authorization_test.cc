@@ -177,7 +177,8 @@ struct TaggedAccount : KmsFixture {
   // The ARN on which a policy refuses the request; empty if none does.
   std::string DeniedOn(const std::string& action, const std::string& members) {
     const std::string body = Send(action, members);
-    if (!absl::StrContains(body, "is not authorized to perform")) return "";
+    // The events that a lookup returns quote earlier refusals.
+    if (status < 400 || !absl::StrContains(body, "is not authorized to perform")) return "";
     return QueryFixture::Between(body, " on resource: ", " (");
   }
   bool Succeeds(const std::string& action, const std::string& members) {

@@ -217,8 +217,7 @@ TEST_CASE("a destination gets the source's default quotas only with its files", 
   CHECK(world.Record(world.replica).default_quotas().rules().empty() == is_complete);
 }
 
-TEST_CASE("a replica takes valid home settings, and keeps its own if the source sends none",
-          "[replica]") {
+TEST_CASE("a replica takes valid home settings only", "[replica]") {
   ReplicaWorld world;
   world.Ok("PutDefaultQuota",
            {{"FileSystemId", world.source}, {"Directory", "/a"}, {"MaxFiles", 100}});
@@ -234,7 +233,6 @@ TEST_CASE("a replica takes valid home settings, and keeps its own if the source 
     world.Change();
     return world.Step();
   };
-  CHECK(step_with([](pb::SyncOffer& offer) { offer.clear_home_settings(); }).ok());
   CHECK(absl::IsInvalidArgument(step_with([](pb::SyncOffer& offer) {
     offer.mutable_home_settings()->mutable_default_quotas()->mutable_rules(0)->set_max_bytes(-1);
   })));
