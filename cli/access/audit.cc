@@ -9,7 +9,7 @@
 #include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/efs_command.h"
-#include "cli/input/minutes.h"
+#include "cli/output/minutes.h"
 #include "cli/output/report.h"
 #include "cli/output/table.h"
 #include "common/assign_or_return.h"

@@ -6,9 +6,9 @@
 
 #include "cli/backup/backup_calls.h"
 #include "cli/input/command.h"
-#include "cli/input/minutes.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/download_notice.h"
+#include "cli/output/minutes.h"
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"

@@ -10,7 +10,7 @@
 #include "cli/cluster/client_networks.h"
 #include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
-#include "cli/input/minutes.h"
+#include "cli/output/minutes.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"

@@ -9,7 +9,7 @@
 #include "cli/input/cluster_location.h"
 #include "cli/input/command.h"
 #include "cli/input/host_flags.h"
-#include "cli/input/minutes.h"
+#include "cli/output/minutes.h"
 #include "cli/output/notice.h"
 #include "cli/output/report.h"
 #include "control/cluster/enrolment/join_tokens.h"

@@ -11,7 +11,7 @@
 #include "absl/time/time.h"
 #include "cli/input/command.h"
 #include "cli/input/efs_command.h"
-#include "cli/input/minutes.h"
+#include "cli/output/minutes.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
 #include "common/assign_or_return.h"

@@ -2,7 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "cli/input/minutes.h"
+#include "cli/output/minutes.h"
 #include "control/api/efs/lifecycle.h"
 
 namespace openefs::cli {

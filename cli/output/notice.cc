@@ -3,7 +3,7 @@
 #include <cstdio>
 
 #include "absl/strings/str_cat.h"
-#include "cli/input/minutes.h"
+#include "cli/output/minutes.h"
 #include "common/text.h"
 
 namespace openefs::cli {

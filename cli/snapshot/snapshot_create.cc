@@ -4,8 +4,8 @@
 
 #include "cli/input/command.h"
 #include "cli/input/efs_command.h"
-#include "cli/input/minutes.h"
 #include "cli/input/not_empty.h"
+#include "cli/output/minutes.h"
 #include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"

@@ -10,7 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "cli/input/command.h"
 #include "cli/input/efs_command.h"
-#include "cli/input/minutes.h"
+#include "cli/output/minutes.h"
 #include "cli/output/notice.h"
 #include "cli/output/table.h"
 #include "common/assign_or_return.h"

@@ -6,8 +6,8 @@
 
 #include "absl/strings/substitute.h"
 #include "common/files.h"
+#include "tests/host/connection/recorded_remarks.h"
 #include "tests/host/kubernetes/api_server.h"
-#include "tests/host/recorded_remarks.h"
 
 namespace openefs {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "host/setup/host_roles.h"
 #include "tests/common/temp_dir.h"
-#include "tests/host/recorded_remarks.h"
+#include "tests/host/connection/recorded_remarks.h"
 
 namespace openefs {
 

@@ -4,7 +4,7 @@
 
 #include "common/files.h"
 #include "host/setup/move_roles.h"
-#include "tests/host/recorded_remarks.h"
+#include "tests/host/connection/recorded_remarks.h"
 #include "tests/host/setup/temp_host.h"
 
 namespace openefs {

@@ -5,7 +5,7 @@
 
 #include "common/calls/channel.h"
 #include "host/setup/unused_flags.h"
-#include "tests/host/recorded_remarks.h"
+#include "tests/host/connection/recorded_remarks.h"
 #include "tests/host/setup/temp_host.h"
 
 namespace openefs {

@@ -1,4 +1,4 @@
-#include "cli/input/minutes.h"
+#include "cli/output/minutes.h"
 
 #include <algorithm>
 #include <array>
