@@ -1,8 +1,6 @@
 #include "host/connection/efs_calls.h"
 
 #include <boost/json/serialize.hpp>
-#include <chrono>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -11,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
 #include "common/random.h"
+#include "common/stop_signal.h"
 #include "common/text.h"
 #include "control/api/audit_fields.h"
 #include "control/api/auth/permission.h"
@@ -30,7 +29,7 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr auto kPause = std::chrono::milliseconds(100);
+constexpr int64_t kPauseMs = 100;
 
 // Where the action's URI or its method has each of them.
 void Place(const control::ApiAction& action, const json::object& members,
@@ -239,7 +238,7 @@ absl::StatusOr<json::object> EfsCalls::AwaitFileSystem(const std::string& id, Re
     if (waited_ms > kAnnounceWaitMs && !std::exchange(announced, true)) {
       remarks.Note("waiting for a control node and a metadata group to set up " + id);
     }
-    std::this_thread::sleep_for(kPause);
+    StopSignal().Sleep(kPauseMs);
   }
 }
 

@@ -1,12 +1,11 @@
 #include "host/setup/start_roles.h"
 
 #include <algorithm>
-#include <chrono>
-#include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
 #include "common/return_if_error.h"
+#include "common/stop_signal.h"
 #include "control/cluster/nodes/port_probe.h"
 #include "control/cluster/placement/fragment_places.h"
 #include "control/core/records/system_client.h"
@@ -21,7 +20,7 @@
 namespace openefs {
 namespace {
 
-constexpr auto kLookAgain = std::chrono::milliseconds(300);
+constexpr int64_t kLookAgainMs = 300;
 
 bool Votes(const pb::MetadataNodeStatus::Group& group, NodeId node) {
   return std::find(group.voters().begin(), group.voters().end(), node) != group.voters().end() &&
@@ -148,7 +147,7 @@ absl::Status AwaitRole(const HostOptions& options, const HostRole& role) {
           role.name, " does not serve after ", options.patience_s,
           " s; its log says why (journalctl -u ", role.Unit(), "). Repeat the command to resume"));
     }
-    std::this_thread::sleep_for(kLookAgain);
+    StopSignal().Sleep(kLookAgainMs);
   }
   return absl::OkStatus();
 }
