@@ -21,7 +21,7 @@ CONFIG = Path(".clang-tidy")
 BUILD = Path("build/lint/cmake")  # its own, so that a build can run at the same time
 # Entries are named by content, so all checkouts share them.
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "openefs/clang-tidy")
-PROTO_FOLDERS = [Path("proto"), Path("csi/protocol")]
+PROTO_FOLDERS = [Path("proto"), Path("csi/protocol"), Path("tests/releases/logs")]
 # A clash that `batches_of` has not foreseen costs a retry of the batch.
 BATCH_FILES = 64
 

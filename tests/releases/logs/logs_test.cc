@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "common/blob_ids.h"
 #include "common/violations.h"
 #include "metadata/contract/mutations.h"
 #include "tests/releases/logs/archive.h"
@@ -21,6 +22,19 @@ constexpr size_t kShownBytes = 1500;
 // For each version, the operations that succeeded and the other events that occurred.
 using Coverage = std::map<uint32_t, std::set<std::string>>;
 
+// Of features that the recorded stores have little of.
+void NoteFields(const pb::SegmentRequest& segment, const Trial& trial,
+                std::set<std::string>* events) {
+  if (trial.writes.size() < 2) return;
+  if (segment.local_opens_size() > 0) events->insert("local opens");
+  if (segment.slot().may_be_resent()) events->insert("a resent request");
+  for (const pb::Operation& operation : segment.operations()) {
+    if (operation.change_leases().opens_size() > 0) events->insert("a registered open");
+    if (operation.apply_lifecycle().early()) events->insert("an early move");
+    if (FromProto(operation.commit_merge().blob().id()).in_bucket()) events->insert("an object");
+  }
+}
+
 void NoteEvents(const Entry& entry, const Trial& trial, std::set<std::string>* events) {
   if (trial.entry.unlogged().rows_size() > 0) events->insert("unlogged rows");
   if (entry.recovered()) events->insert("recovered steps");
@@ -29,6 +43,7 @@ void NoteEvents(const Entry& entry, const Trial& trial, std::set<std::string>* e
   for (int i = 0; i < trial.entry.segments_size(); ++i) {
     const auto& operations = trial.entry.segments(i).operations();
     const auto& results = trial.responses[i].results();
+    NoteFields(trial.entry.segments(i), trial, events);
     const bool pauses = results.empty() && operations.size() > 0 && trial.responses.size() == 1;
     if (pauses && !trial.writes.empty() && entry.entry_rows() == 0) events->insert("a pause");
     for (int j = 0; j < std::min(results.size(), operations.size()); ++j) {
@@ -42,6 +57,9 @@ std::set<std::string> RequiredAt(uint32_t version) {
   if (version >= metadata::kRulesBoundedWork) required.insert("a pause");
   if (version >= kFirstVersionWithSteps) required.insert({"unlogged rows", "recovered steps"});
   if (version != kStoredVersions.back()) required.insert("a raise in mid-log");
+  if (version == metadata::kRulesInodeLeases) required.insert({"local opens", "a registered open"});
+  if (version >= metadata::kRulesResentRows) required.insert("a resent request");
+  if (version >= metadata::kRulesBucket) required.insert({"an early move", "an object"});
   for (const auto& [name, first_version] : FirstVersions()) {
     if (first_version <= version) required.insert(name);
   }
@@ -94,9 +112,9 @@ TEST_CASE("old logs replay as their release did, with every operation at each st
     const absl::StatusOr<Archive> archive = ReadArchive(file.path());
     REQUIRE(archive.status() == absl::OkStatus());
     for (const Log& log : archive->logs()) {
-      const std::string difference = Replay(log, &coverage);
-      INFO(difference);
-      REQUIRE(difference.empty() == true);
+      if (const std::string difference = Replay(log, &coverage); !difference.empty()) {
+        FAIL(difference);
+      }
     }
   }
   for (const uint32_t version : kStoredVersions) {

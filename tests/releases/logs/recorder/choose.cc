@@ -1,6 +1,6 @@
 // Chooses among captured logs, and records what this tree's state machine makes of them.
 //
-//   choose_logs ARCHIVE < LIST
+//   choose_logs best|all ARCHIVE < LIST
 //
 // Each line of LIST has a captured file, the versions to replay it at and its origin, with tabs
 // between them. The survey of a file is kept beside it, so a second run is quick.
@@ -34,6 +34,13 @@ namespace {
 // Of all chosen logs, in the unit of Sighting::cost.
 constexpr uint64_t kCostBudget = 14'000'000;
 
+// A line of LIST.
+struct Source {
+  std::string path;
+  std::vector<uint32_t> versions;
+  std::string origin;
+};
+
 // The head of a variant's sightings in a survey's file.
 struct SurveyHead {
   Variant variant;
@@ -42,17 +49,17 @@ struct SurveyHead {
 };
 
 struct Candidate {
-  std::string path;
-  std::string origin;
+  const Source* source = nullptr;
   SurveyHead head;
   std::vector<Sighting> sightings;
   Sighting chosen_to = {};  // its first `entries` are chosen
 };
 
-Log ReadCaptured(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
+Log ReadCaptured(const Source& source) {
+  std::ifstream file(source.path, std::ios::binary);
   Log log;
   OPENEFS_CHECK(log.ParseFromIstream(&file));
+  log.set_origin(source.origin);
   return log;
 }
 
@@ -71,9 +78,10 @@ void InChildProcess(absl::FunctionRef<void()> work) {
   OPENEFS_CHECK(waitpid(child, nullptr, 0) == child);
 }
 
-void WriteSurvey(const std::string& path, const std::vector<uint32_t>& versions) {
-  std::ofstream file(path + ".survey", std::ios::binary);
-  Log captured = ReadCaptured(path);
+void WriteSurvey(const Source& source) {
+  const std::vector<uint32_t>& versions = source.versions;
+  std::ofstream file(source.path + ".survey", std::ios::binary);
+  Log captured = ReadCaptured(source);
   const Log newest = MakeLog(captured, {versions.back(), versions.back()});
   const int left_out = newest.entries_size() - UsefulEntries(newest);
   Truncate(captured.entries_size() - left_out, &captured);
@@ -90,26 +98,32 @@ void WriteSurvey(const std::string& path, const std::vector<uint32_t>& versions)
   }
 }
 
-std::vector<Candidate> ReadCandidates(std::istream& list) {
-  std::vector<std::vector<std::string>> lines;
+std::vector<Source> ReadSources(std::istream& list) {
+  std::vector<Source> sources;
   for (std::string line; std::getline(list, line);) {
-    const std::vector<std::string>& columns = lines.emplace_back(absl::StrSplit(line, '\t'));
-    std::vector<uint32_t> versions;
+    const std::vector<std::string> columns = absl::StrSplit(line, '\t');
+    Source& source = sources.emplace_back(Source{columns.at(0), {}, columns.at(2)});
     for (const absl::string_view version : absl::StrSplit(columns.at(1), ',')) {
-      OPENEFS_CHECK(absl::SimpleAtoi(version, &versions.emplace_back()));
+      OPENEFS_CHECK(absl::SimpleAtoi(version, &source.versions.emplace_back()));
     }
-    if (std::filesystem::exists(columns[0] + ".survey")) continue;
-    InChildProcess([&] { WriteSurvey(columns[0], versions); });
+  }
+  return sources;
+}
+
+std::vector<Candidate> SurveyAll(const std::vector<Source>& sources) {
+  for (const Source& source : sources) {
+    if (std::filesystem::exists(source.path + ".survey")) continue;
+    InChildProcess([&] { WriteSurvey(source); });
   }
   std::vector<Candidate> candidates;
-  for (const std::vector<std::string>& columns : lines) {
-    std::ifstream file(columns[0] + ".survey", std::ios::binary);
+  for (const Source& source : sources) {
+    std::ifstream file(source.path + ".survey", std::ios::binary);
     for (SurveyHead head; file.read(reinterpret_cast<char*>(&head), sizeof head);) {
       std::vector<Sighting> sightings(head.sightings);
       file.read(reinterpret_cast<char*>(sightings.data()),
                 static_cast<std::streamsize>(sightings.size() * sizeof(Sighting)));
       OPENEFS_CHECK(file.good());
-      candidates.push_back({columns[0], columns.at(2), head, std::move(sightings)});
+      candidates.push_back({&source, head, std::move(sightings)});
     }
   }
   return candidates;
@@ -158,41 +172,55 @@ void Choose(std::vector<Candidate>& candidates) {
   std::cout << "the chosen logs show " << chosen << " of " << shown.size() << " behaviours\n";
 }
 
-Log Record(const Candidate& candidate) {
-  Log captured = ReadCaptured(candidate.path);
-  captured.set_origin(candidate.origin);
-  Truncate(candidate.head.captured_entries, &captured);
-  Log log = MakeLog(captured, candidate.head.variant);
-  Truncate(static_cast<int>(candidate.chosen_to.entries), &log);
-  Replayer replayer(log.group());
-  for (Entry& entry : *log.mutable_entries()) {
-    replayer.Plant(entry);
-    *entry.mutable_outcome() = replayer.Apply(entry, replayer.Try(entry, replayer.version()));
-  }
-  return log;
-}
-
-absl::Status RecordArchive(const std::string& path) {
-  SetViolationHandler([](const std::string&) {});
-  std::vector<Candidate> candidates = ReadCandidates(std::cin);
+Archive ChosenLogs(const std::vector<Source>& sources) {
+  std::vector<Candidate> candidates = SurveyAll(sources);
   Choose(candidates);
   Archive archive;
-  int entries = 0;
   for (const Candidate& candidate : candidates) {
     if (candidate.chosen_to.entries == 0) continue;
-    entries += (*archive.add_logs() = Record(candidate)).entries_size();
+    Log captured = ReadCaptured(*candidate.source);
+    Truncate(candidate.head.captured_entries, &captured);
+    Log& log = *archive.add_logs() = MakeLog(captured, candidate.head.variant);
+    Truncate(static_cast<int>(candidate.chosen_to.entries), &log);
+  }
+  return archive;
+}
+
+Archive AllLogs(const std::vector<Source>& sources) {
+  Archive archive;
+  for (const Source& source : sources) {
+    for (const Variant variant : VariantsFrom(source.versions)) {
+      *archive.add_logs() = MakeLog(ReadCaptured(source), variant);
+    }
+  }
+  return archive;
+}
+
+absl::Status RecordArchive(const std::vector<std::string>& arguments) {
+  if (arguments.size() != 2 || (arguments[0] != "best" && arguments[0] != "all")) {
+    return absl::InvalidArgumentError("usage: choose_logs best|all ARCHIVE < LIST");
+  }
+  SetViolationHandler([](const std::string&) {});
+  const std::vector<Source> sources = ReadSources(std::cin);
+  Archive archive = arguments[0] == "all" ? AllLogs(sources) : ChosenLogs(sources);
+  int entries = 0;
+  for (Log& log : *archive.mutable_logs()) {
+    Replayer replayer(log.group());
+    for (Entry& entry : *log.mutable_entries()) {
+      replayer.Plant(entry);
+      *entry.mutable_outcome() = replayer.Apply(entry, replayer.Try(entry, replayer.version()));
+    }
+    entries += log.entries_size();
   }
   std::cout << archive.logs_size() << " logs with " << entries << " entries\n";
-  return WriteArchive(path, archive);
+  return WriteArchive(arguments[1], archive);
 }
 
 }  // namespace
 }  // namespace openefs::old_logs
 
 int main(int argc, char** argv) {
-  const absl::Status status = argc == 2
-                                  ? openefs::old_logs::RecordArchive(argv[1])
-                                  : absl::InvalidArgumentError("usage: choose_logs ARCHIVE < LIST");
+  const absl::Status status = openefs::old_logs::RecordArchive({argv + 1, argv + argc});
   if (!status.ok()) std::cerr << status << "\n";
   return status.ok() ? 0 : 1;
 }
