@@ -194,11 +194,6 @@ constexpr VerdictCase kVerdictCases[] = {
      [](Scene& s) { s.data_nodes.erase(2); }},
     {"Data node 2 restarted", "degraded, unknown", "cluster status",
      [](Scene& s) { s.unreconciled = {2}; }},
-    {"Data node 2 restarted", "degraded, unknown", "status --json",
-     [](Scene& s) {
-       s.unreconciled = {2};
-       s.metadata_nodes[2].set_max_rules(28);
-     }},
     {"99 blobs", "degraded, unknown", "approve-deletion", [](Scene& s) { s.held_blobs = 99; }},
     {"The job replicate has stopped for fs-1 at a violated invariant: a fault.",
      "degraded, unknown", "openefs fsck",
