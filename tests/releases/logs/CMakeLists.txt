@@ -7,9 +7,13 @@ add_custom_command(
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
   DEPENDS logs.proto
   VERBATIM)
+# A library of its own, so that `./do lint` can generate the header without building the state machine.
+add_library(openefs_old_logs_proto STATIC ${generated}.cc)
+target_include_directories(openefs_old_logs_proto SYSTEM PUBLIC ${PROJECT_BINARY_DIR}/gen)
+target_link_libraries(openefs_old_logs_proto PUBLIC protobuf::libprotobuf)
 
-add_library(openefs_old_logs STATIC archive.cc logged_operations.cc replayer.cc ${generated}.cc)
-target_link_libraries(openefs_old_logs PUBLIC openefs_metadata PkgConfig::ZSTD)
+add_library(openefs_old_logs STATIC archive.cc logged_operations.cc replayer.cc)
+target_link_libraries(openefs_old_logs PUBLIC openefs_old_logs_proto openefs_metadata PkgConfig::ZSTD)
 target_compile_definitions(openefs_old_logs PUBLIC OPENEFS_LOGS_DIR="${CMAKE_CURRENT_SOURCE_DIR}")
 use_test_headers(openefs_old_logs optimized)
 
