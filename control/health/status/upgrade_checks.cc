@@ -68,6 +68,9 @@ void HealthChecks::CheckUpgrade() {
   if (serves) return Degrade(std::move(text), std::move(remedy));
   if (progress.lacks_metadata_node) {
     text += " Remove a metadata node that is lost for good with `openefs cluster remove-replica`.";
+  } else if (remedy.command.empty()) {
+    remedy = {"openefs cluster upgrade",
+              "to serve without waiting; you cannot downgrade afterwards"};
   }
   Add(Health::kUnavailable, DataSafety::kUnknown, std::move(text), std::move(remedy));
 }

@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 #include <string>
 
+#include "common/metrics/metrics.h"
 #include "metadata/contract/served_rules.h"
 #include "tests/metadata/service/group_harness.h"
 
@@ -39,7 +40,8 @@ TEST_CASE("an old group logs nothing for clients and jobs until it is finalized"
 
   CHECK(h.One(LeaseOfJob(kFinalizeUpgradeJob)).job_lease().acquired());
   REQUIRE(h.One(RaiseTo(kOldestServedRules)).error() == pb::FS_OK);
-  CHECK(h.One(ExchangeId("client", 1)).has_exchange_id());
+  CHECK(h.One(LeaseOfJob("collect")).job_lease().acquired());
+  CHECK(h.Run(mount).ok());
 }
 
 TEST_CASE("a client that waits at the gate keeps its lease") {
@@ -51,17 +53,17 @@ TEST_CASE("a client that waits at the gate keeps its lease") {
   h.node.Propose(kFirstNamespaceGroup, old_entry.SerializeAsString(), nullptr);
   h.node.Follow(2);
   h.node.Lead();
-  const int proposals = h.node.proposals;
-  for (int second = 0; second < 10; ++second) {
-    h.clock.AdvanceMs(1'000);
-    h.group->Tend();
-  }
-  CHECK(h.node.proposals == proposals);
-
+  const auto lapsed_after_ten_leases = [&] {
+    for (int lease = 0; lease < 10; ++lease) {
+      h.clock.AdvanceMs(1'000);
+      h.group->Tend();
+    }
+    return metrics::GetGauge("openefs_metadata_lapsed_clients", "", {{"node", "1"}, {"group", "1"}})
+        .Value();
+  };
+  CHECK(lapsed_after_ten_leases() == 0);
   REQUIRE(h.One(RaiseTo(kOldestServedRules)).error() == pb::FS_OK);
-  h.clock.AdvanceMs(10'000);
-  h.group->Tend();
-  CHECK(h.node.proposals == proposals + 2);  // only now it has expired
+  CHECK(lapsed_after_ten_leases() == 1);
 }
 
 TEST_CASE("a request without operations does not pass the gate") {

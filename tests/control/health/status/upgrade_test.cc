@@ -80,6 +80,7 @@ TEST_CASE("status: a cluster below the served versions is unavailable") {
   scene.InstallNewProgram().leaders[1].set_rules(29);
   CHECK(JudgeCluster(scene).health == Health::kUnavailable);
   CHECK(JudgeCluster(scene).next.command == kFinalize);
+  CHECK(JudgeCluster(scene.StopData(3)).next.command == kFinalize);
   CHECK_THAT(JudgeCluster(scene.StopHost()).findings[0].text, Catch::Contains("remove-replica"));
 }
 
