@@ -22,7 +22,7 @@ struct DrainOptions {
 };
 
 absl::Status Drain(const DrainOptions& options) {
-  absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
+  absl::StatusOr<ClusterConnection> cluster = ConnectToServingCluster(options.location);
   if (!cluster.ok()) return cluster.status();
   absl::Status set = control::SetDraining(*cluster->client, options.node, !options.undo);
   if (!set.ok() || options.undo || options.no_wait) return set;

@@ -24,7 +24,7 @@ struct RemoveNodeOptions {
 };
 
 absl::Status Remove(const RemoveNodeOptions& options) {
-  absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
+  absl::StatusOr<ClusterConnection> cluster = ConnectToServingCluster(options.location);
   if (!cluster.ok()) return cluster.status();
   const auto check_blobs = [&] {
     control::LossScanRunner scan(

@@ -79,7 +79,7 @@ absl::Status AdmitNewDisk(const ReplaceDiskOptions& options, const ClusterConnec
 }
 
 absl::Status Replace(const ReplaceDiskOptions& options) {
-  absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
+  absl::StatusOr<ClusterConnection> cluster = ConnectToServingCluster(options.location);
   if (!cluster.ok()) return cluster.status();
   const absl::StatusOr<pb::ClusterState> state = control::GetClusterState(*cluster->client);
   if (!state.ok()) return state.status();

@@ -10,10 +10,12 @@
 #include "common/calls/channel.h"
 #include "common/config/members_file.h"
 #include "common/config/role_config.h"
+#include "control/core/records/system_client.h"
 #include "host/connection/command_audit.h"
 #include "host/connection/dev_certificates.h"
 #include "host/connection/metadata_members.h"
 #include "host/connection/role_security.h"
+#include "metadata/contract/served_rules.h"
 
 namespace openefs {
 namespace {
@@ -82,6 +84,16 @@ absl::StatusOr<ClusterConnection> ConnectToCluster(const ClusterLocation& locati
   };
   cluster.client = connect();
   CommandAudit::OnConnect(cluster.security, connect);
+  return cluster;
+}
+
+absl::StatusOr<ClusterConnection> ConnectToServingCluster(const ClusterLocation& location) {
+  absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(location);
+  if (!cluster.ok()) return cluster;
+  const absl::StatusOr<uint32_t> version = control::ReadFeatureVersion(*cluster->client);
+  if (!version.ok() && !control::IsUnformatted(version.status())) return version.status();
+  if (version.ok() && *version < metadata::kOldestServedRules)
+    return absl::UnavailableError(metadata::kAwaitsFinalization);
   return cluster;
 }
 

@@ -28,6 +28,9 @@ struct ClusterConnection {
 
 // Connects in the background: a cluster that is down is noticed by the calls.
 absl::StatusOr<ClusterConnection> ConnectToCluster(const ClusterLocation& location);
+// The same for a procedure that could not finish below kOldestServedRules. UNAVAILABLE: the
+// cluster awaits the finalization of its upgrade.
+absl::StatusOr<ClusterConnection> ConnectToServingCluster(const ClusterLocation& location);
 
 // For changing its metadata replicas: has found them, and tells `progress` how far each change is.
 absl::StatusOr<control::ReplicaAdmin> ConnectToReplicas(const ClusterLocation& location,

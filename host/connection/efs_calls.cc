@@ -14,7 +14,6 @@
 #include "control/api/audit_fields.h"
 #include "control/api/auth/permission.h"
 #include "control/api/backup/actions.h"
-#include "control/api/upgrade_wait.h"
 #include "control/core/records/typed_records.h"
 #include "control/core/resources/network.h"
 #include "control/core/resources/security_groups.h"
@@ -103,13 +102,11 @@ EfsCalls::EfsCalls(ClusterConnection cluster, control::Network network, std::str
 
 absl::StatusOr<std::unique_ptr<EfsCalls>> EfsCalls::Connect(const ClusterLocation& location,
                                                             const std::string& account) {
-  absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(location);
+  absl::StatusOr<ClusterConnection> cluster = ConnectToServingCluster(location);
   if (!cluster.ok()) return cluster.status();
   metadata::RecordStore records(cluster->client.get());
   absl::StatusOr<control::Network> network = control::ReadNetwork(records);
   if (!network.ok()) return network.status();
-  if (const auto early = control::UpgradeWait(cluster->client.get()).RefuseUntilFinalized())
-    return absl::UnavailableError(early->message);
   return std::unique_ptr<EfsCalls>(new EfsCalls(*std::move(cluster), *std::move(network), account));
 }
 

@@ -230,7 +230,8 @@ absl::StatusOr<Leftovers> LeaveCluster(const LeaveOptions& options, const MapWai
                                          " has no role: this host is in no cluster");
   }
   const std::string config = SpeakerConfig(options.host.config_dir, roles.back());
-  OPENEFS_ASSIGN_OR_RETURN(const ClusterConnection cluster, ConnectToCluster({.config = config}));
+  OPENEFS_ASSIGN_OR_RETURN(const ClusterConnection cluster,
+                           ConnectToServingCluster({.config = config}));
   OPENEFS_RETURN_IF_ERROR(Leave(options, roles, config, cluster, wait, remarks).Run());
   return RemoveFiles(options.host, roles);
 }

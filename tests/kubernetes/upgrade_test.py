@@ -51,7 +51,9 @@ class Upgrade(ManualCase):
     def check_upgrade_with_a_stop(self, **values):
         self.install_release("373c7fd2", **values)
         upgrade = "--reset-then-reuse-values --set image.repository=localhost/openefs"
-        self.assert_refused(upgrade, "no rolling upgrade")
+        self.assert_refused(upgrade, "no rolling upgrade. Stop them first")
+        self.terminal.type("kubectl -n openefs label statefulset/openefs app.kubernetes.io/version-")  # so that the job must find it
+        self.assert_refused(upgrade, "no rolling upgrade. Nothing was restarted")
         self.paste("Upgrading with a stop")
         self.finalize()
 

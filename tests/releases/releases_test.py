@@ -98,8 +98,8 @@ class Release(unittest.TestCase):
         wait_for(lambda: cluster.metric("control-1", 'openefs_job_rounds_total{job="finalize_upgrade"}') >= 2, "the control node has looked")
         self.assertEqual(re.findall(r'openefs_job_rounds_total\{job="(\w+)"\} [1-9]', cluster.metrics("control-1")), ["finalize_upgrade"])
         cluster.admin("cluster", "set", "--migrate-after", "never")
-        if self.release != FIRST:  # which has no API
-            self.assert_refused("until its upgrade is finalized", "fs", "create", "--config", cluster.config("control-1"))
+        for words in ("fs", "create"), ("cluster", "replace-host", cluster.address("datanode-1"), "--yes"):
+            self.assert_refused("until its upgrade is finalized", *words, "--config", cluster.config("control-1"))
 
     def finalize(self):
         """`start` has done that, unless the release is still served."""

@@ -67,7 +67,9 @@ void HealthChecks::CheckUpgrade() {
   }
   if (serves) return Degrade(std::move(text), std::move(remedy));
   if (progress.lacks_metadata_node) {
-    text += " Remove a metadata node that is lost for good with `openefs cluster remove-replica`.";
+    remedy = {"systemctl start openefs.target",
+              "on each host that is down; if its metadata node is lost for good: openefs cluster "
+              "remove-replica --node ID"};
   } else if (remedy.command.empty()) {
     remedy = {"openefs cluster upgrade",
               "to serve without waiting; you cannot downgrade afterwards"};

@@ -5,6 +5,7 @@
 
 #include "common/metrics/metrics.h"
 #include "metadata/contract/served_rules.h"
+#include "metadata/state/client_scan.h"
 #include "tests/metadata/service/group_harness.h"
 
 namespace openefs::metadata::testing {
@@ -48,9 +49,13 @@ TEST_CASE("a client that waits at the gate keeps its lease") {
   Harness h;
   h.first_rules = kOldestServedRules - 1;
   h.node.Lead();
-  pb::MetadataEntry old_entry;
-  *old_entry.add_segments()->add_operations() = ExchangeId("client", 1);
-  h.node.Propose(kFirstNamespaceGroup, old_entry.SerializeAsString(), nullptr);
+  const auto replay = [&](const pb::Operation& operation) {
+    pb::MetadataEntry entry;
+    *entry.add_segments()->add_operations() = operation;
+    h.node.Propose(kFirstNamespaceGroup, entry.SerializeAsString(), nullptr);
+  };
+  replay(ExchangeId("client", 1));
+  replay(CreateSession(ClientScan(h.group->Snapshot().get(), 0).id(), 1));
   h.node.Follow(2);
   h.node.Lead();
   const auto lapsed_after_ten_leases = [&] {

@@ -31,6 +31,11 @@ them. The set-up job guards the data, also where the chart is rendered without a
 {{- fail (print "external is missing, but this release uses an openefs outside Kubernetes. " $keep) }}
 {{- end }}
 
+{{- /* The set-up job asks the pods too, which it cannot do once the first root key is gone. */}}
+{{- if and (dig "status" "replicas" 0 $storage) (semverCompare "<0.3.0" (dig "metadata" "labels" "app.kubernetes.io/version" "0.3.0" $storage)) }}
+{{- fail "the pods run a release before 0.3.0, from which there is no rolling upgrade. Stop them first (docs/operators/kubernetes.md)" }}
+{{- end }}
+
 {{- /* Growth cannot be undone, and a pod without a node would block every drain. */}}
 {{- if and $storage (include "openefs.hasVolumes" .) (lt (int $storage.spec.replicas) (include "openefs.pods" . | int)) }}
 {{- $selector := include "openefs.nodeSelector" . | fromJson }}

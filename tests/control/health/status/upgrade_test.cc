@@ -81,7 +81,7 @@ TEST_CASE("status: a cluster below the served versions is unavailable") {
   CHECK(JudgeCluster(scene).health == Health::kUnavailable);
   CHECK(JudgeCluster(scene).next.command == kFinalize);
   CHECK(JudgeCluster(scene.StopData(3)).next.command == kFinalize);
-  CHECK_THAT(JudgeCluster(scene.StopHost()).findings[0].text, Catch::Contains("remove-replica"));
+  CHECK_THAT(JudgeCluster(scene.StopHost()).next.hint, Catch::Contains("remove-replica"));
 }
 
 TEST_CASE("status: after an upgrade, only a forgotten hold is noted") {
