@@ -18,8 +18,10 @@
 #include "common/upgrade_hold.h"
 #include "datastore/client/blob_client.h"
 #include "metadata/client/cluster_watcher.h"
+#include "metadata/client/finalization_watch.h"
 #include "metadata/client/maintenance_windows.h"
 #include "metadata/contract/features.h"
+#include "metadata/contract/served_rules.h"
 #include "server/dns/name_server.h"
 #include "server/dns/name_table.h"
 #include "server/exports/address_certificates.h"
@@ -123,7 +125,7 @@ class FrontEndImpl final : public FrontEnd {
     server_->SetUpgrades(certificates_.get());
     tunnel_program_ = std::make_unique<TunnelProgram>(exports());
     server_->SetTunnelProgram(tunnel_program_.get());
-    server_->Serve(program_.get());
+    ServeOnceFinalized();
     probe_ = std::make_unique<NfsProbe>(services(), io_);
     agent_ = MakeAgent();
     Log(LogLevel::kInfo, "server.started",
@@ -133,6 +135,7 @@ class FrontEndImpl final : public FrontEnd {
 
   void Stop() override {
     if (std::exchange(stopped_, true)) return;
+    finalization_.reset();
     if (cache_tender_ != nullptr) cache_tender_->cache().Leave();
     name_server_ = nullptr;
     agent_ = nullptr;
@@ -351,6 +354,13 @@ class FrontEndImpl final : public FrontEnd {
     cache_tender_->Stop();
   }
 
+  // Until then, connections wait in the listeners' queues.
+  void ServeOnceFinalized() {
+    const auto serve = [this] { server_->Serve(program_.get()); };
+    if (watcher_->Latest()->rules() >= metadata::kOldestServedRules) return serve();
+    finalization_.emplace(metadata_, serve);
+  }
+
   bool WaitForCluster() const {
     const int64_t deadline = clock_->MonotonicMs() + options_.start_patience_ms;
     while (exports() == nullptr || !exports()->complete()) {
@@ -379,6 +389,7 @@ class FrontEndImpl final : public FrontEnd {
 
   // Of whoever starts and stops it.
   std::unique_ptr<metadata::ClusterWatcher> watcher_;
+  std::optional<metadata::FinalizationWatch> finalization_;
   std::unique_ptr<NfsProgram> program_;
   std::unique_ptr<TunnelProgram> tunnel_program_;
   std::unique_ptr<LeaseKeeper> lease_keeper_;

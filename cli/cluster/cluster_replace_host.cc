@@ -157,6 +157,7 @@ void PrintJoinCommand(const ReplaceHostOptions& options, HostSurvey& survey,
 absl::Status ReplaceHost(const ReplaceHostOptions& options) {
   const absl::StatusOr<HostSurvey> before = SurveyHosts(options.location);
   if (!before.ok()) return before.status();
+  OPENEFS_RETURN_IF_ERROR(ConnectToServingCluster(options.location).status());
   const absl::StatusOr<control::Inventory> host = control::SelectHost(before->nodes, options.host);
   if (!host.ok()) return host.status();
   absl::Status safe = CheckHostIsReplaceable(options, *before, *host);

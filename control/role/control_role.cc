@@ -98,9 +98,18 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeReleaseAddressesJob());
   jobs.push_back(MakeRemoveMasterKeysJob());
   jobs.push_back(MakeBeginClusterJob(root_key, outside_kms, random));
-  if (replicas) jobs.push_back(MakeFinalizeUpgradeJob(replicas));
   if (replicas) jobs.push_back(MakePlaceGroupsJob(std::move(replicas)));
   return jobs;
+}
+
+std::vector<std::unique_ptr<Job>> FinalizingJobs(const ConnectReplicas& replicas) {
+  std::vector<std::unique_ptr<Job>> jobs;
+  if (replicas) jobs.push_back(MakeFinalizeUpgradeJob(replicas));
+  return jobs;
+}
+
+std::string NewHolder(const JobRunnerOptions& options, RandomSource& random) {
+  return options.is_only_runner ? std::string(kHolderBytes, '1') : random.Bytes(kHolderBytes);
 }
 
 }  // namespace
@@ -118,12 +127,16 @@ ControlRole::ControlRole(metadata::MetadataClient* metadata, datastore::BlobClie
           metadata::ClusterWatcher::kPollMs, [blobs](int64_t time_ms) { blobs->SetTime(time_ms); }),
       data_keys_(metadata, root_key, outside_kms),
       jobs_client_(WithCircuitBreaker(metadata)),
+      finalization_(metadata),
+      finalizer_(
+          FinalizingJobs(replicas), jobs_client_.get(), blobs, connect,
+          [this] { return watcher_.Latest(); }, NewHolder(options, *random), clock, options),
       runner_(
           AllJobs(&data_keys_, root_key, outside_kms, std::move(role_authority), random,
                   std::move(replicas), stores),
-          jobs_client_.get(), blobs, std::move(connect), [this] { return watcher_.Latest(); },
-          options.is_only_runner ? std::string(kHolderBytes, '1') : random->Bytes(kHolderBytes),
-          clock, options) {
+          jobs_client_.get(), blobs, std::move(connect),
+          [this] { return finalization_.is_finalized() ? watcher_.Latest() : nullptr; },
+          NewHolder(options, *random), clock, options) {
   blobs->SetMapRefresher(watcher_.Refresher());
 }
 
@@ -131,6 +144,8 @@ ControlRole::~ControlRole() { Stop(); }
 
 void ControlRole::Stop() {
   runner_.Stop();
+  finalizer_.Stop();
+  finalization_.Stop();
   watcher_.Stop();
   data_keys_.Stop();
 }

@@ -13,6 +13,7 @@
 #include "control/core/scheduler/job_runner.h"
 #include "datastore/client/blob_client.h"
 #include "metadata/client/cluster_watcher.h"
+#include "metadata/client/finalization_watch.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/secrets/data_keys.h"
 
@@ -44,6 +45,8 @@ class ControlRole {
   metadata::ClusterWatcher watcher_;
   metadata::DataKeys data_keys_;
   const std::unique_ptr<metadata::MetadataClient> jobs_client_;
+  metadata::FinalizationWatch finalization_;
+  JobRunner finalizer_;  // the only job that does not wait for finalization
   JobRunner runner_;
 };
 

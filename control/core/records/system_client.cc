@@ -7,6 +7,7 @@
 #include "common/assign_or_return.h"
 #include "common/limits.h"
 #include "common/return_if_error.h"
+#include "metadata/client/finalization_watch.h"
 
 namespace openefs::control {
 
@@ -49,11 +50,7 @@ absl::StatusOr<pb::ClusterState> GetClusterStateWithin(int64_t patience_ms,
 
 absl::StatusOr<uint32_t> ReadFeatureVersion(metadata::MetadataClient& client,
                                             const std::shared_ptr<StopSignal>& signal) {
-  pb::Operation get;
-  get.mutable_get_cluster_state()->set_brief(true);
-  OPENEFS_ASSIGN_OR_RETURN(const pb::OperationResult result,
-                           Execute(client, kSystemGroup, std::move(get), {.signal = signal}));
-  return result.cluster_state().rules();
+  return metadata::AskFeatureVersion(client, signal);
 }
 
 }  // namespace openefs::control

@@ -66,7 +66,10 @@ void HealthChecks::CheckUpgrade() {
     remedy = {"openefs cluster upgrade", "to finalize now; you cannot downgrade afterwards"};
   }
   if (serves) return Degrade(std::move(text), std::move(remedy));
-  if (progress.lacks_metadata_node) {
+  if (!progress.outdated.empty()) {
+    remedy = {"systemctl stop openefs.target",
+              "on each host with the old program; then install the new one there, and start it"};
+  } else if (progress.lacks_metadata_node) {
     remedy = {"systemctl start openefs.target",
               "on each host that is down; if its metadata node is lost for good: openefs cluster "
               "remove-replica --node ID"};

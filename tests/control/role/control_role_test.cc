@@ -13,6 +13,7 @@
 #include "common/shards.h"
 #include "control/cluster/groups/group_choice.h"
 #include "control/cluster/nodes/replica_admin.h"
+#include "metadata/contract/served_rules.h"
 #include "tests/common/wait.h"
 #include "tests/control/support/fakes.h"
 
@@ -42,6 +43,7 @@ std::set<std::string> NamesOfAllJobs() {
 pb::ClusterState StateWithWork(bool is_migrating) {
   constexpr uint32_t kShards = 2;
   pb::ClusterState state = *Cluster({pb::NODE_UP}, {});
+  state.set_rules(metadata::kOldestServedRules);
   pb::ClusterMap& map = *state.mutable_map();
   map.set_membership_floor(1);
   map.mutable_bucket()->set_membership(1);
@@ -85,6 +87,39 @@ TEST_CASE("control role: every background job has its turn") {
     }));
   }
   CHECK(asked == all);
+}
+
+TEST_CASE("control role: under a leader of an old release, only finalization runs") {
+  pb::ClusterState state = StateWithWork(/*is_migrating=*/false);
+  Mutex mu;
+  std::set<std::string> asked;
+  uint32_t version = 29;
+  int polls = 0;
+  FakeBlobs blobs;
+  FakeMetadata metadata([&](GroupId, const pb::Operation& op, pb::OperationResult& result) {
+    const MutexLock lock(mu);
+    state.set_rules(version);
+    if (op.has_get_cluster_state()) *result.mutable_cluster_state() = state;
+    polls += op.get_cluster_state().brief() && !asked.empty() ? 1 : 0;
+    if (op.has_acquire_job_lease()) asked.insert(op.acquire_job_lease().job());
+    return absl::OkStatus();
+  });
+  const ControlRole role(&metadata, &blobs, nullptr, nullptr, nullptr, SystemClock::Get(),
+                         SystemRandom::Get(), {}, "",
+                         [](const auto&) { return std::unique_ptr<ReplicaAdmin>(); });
+  REQUIRE(Eventually([&] {
+    const MutexLock lock(mu);
+    return polls > 2;
+  }));
+  {
+    const MutexLock lock(mu);
+    CHECK(asked == std::set<std::string>{metadata::kFinalizeUpgradeJob});
+    version = metadata::kOldestServedRules;
+  }
+  CHECK(Eventually([&] {
+    const MutexLock lock(mu);
+    return asked.contains("collect");
+  }));
 }
 
 }  // namespace openefs::control
