@@ -51,7 +51,8 @@ TEST_CASE("a client that waits at the gate keeps its lease") {
   h.node.Lead();
   const auto replay = [&](const pb::Operation& operation) {
     pb::MetadataEntry entry;
-    *entry.add_segments()->add_operations() = operation;
+    entry.add_segments()->set_group(kFirstNamespaceGroup);
+    *entry.mutable_segments(0)->add_operations() = operation;
     h.node.Propose(kFirstNamespaceGroup, entry.SerializeAsString(), nullptr);
   };
   replay(ExchangeId("client", 1));

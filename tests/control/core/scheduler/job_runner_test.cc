@@ -8,6 +8,7 @@
 #include "common/random.h"
 #include "control/cluster/repair/jobs.h"
 #include "control/role/control_role.h"
+#include "metadata/contract/served_rules.h"
 #include "tests/common/notification.h"
 #include "tests/common/wait.h"
 #include "tests/control/support/fakes.h"
@@ -193,6 +194,8 @@ TEST_CASE("control role: keeps the map of its blob client and runs its jobs") {
   FakeMetadata metadata([&](GroupId, const pb::Operation& op, pb::OperationResult& result) {
     if (op.has_get_cluster_state()) *result.mutable_cluster_state() = *Cluster({pb::NODE_UP});
     if (op.has_acquire_job_lease()) result.mutable_job_lease()->set_acquired(true);
+    if (op.has_get_cluster_state())
+      result.mutable_cluster_state()->set_rules(metadata::kOldestServedRules);
     if (op.has_list_collectable() && !done) {
       auto* blob = result.mutable_collectable()->add_blobs();
       blob->set_key("k");
