@@ -128,9 +128,10 @@ ControlRole::ControlRole(metadata::MetadataClient* metadata, datastore::BlobClie
       data_keys_(metadata, root_key, outside_kms),
       jobs_client_(WithCircuitBreaker(metadata)),
       finalization_(metadata),
+      // Without the breaker, which other jobs trip at the gate of a group that is not raised yet.
       finalizer_(
-          FinalizingJobs(replicas), jobs_client_.get(), blobs, connect,
-          [this] { return watcher_.Latest(); }, NewHolder(options, *random), clock, options),
+          FinalizingJobs(replicas), metadata, blobs, connect, [this] { return watcher_.Latest(); },
+          NewHolder(options, *random), clock, options),
       runner_(
           AllJobs(&data_keys_, root_key, outside_kms, std::move(role_authority), random,
                   std::move(replicas), stores),
