@@ -244,29 +244,29 @@ class Installed(package_test.HostsCase):
 
     def test_a_running_0_2_0_refuses_each_format_and_upgrades_with_a_stop(self):
         kinds = "deb", "rpm", "tar"
-        hosts = self.make_cluster(system("bookworm", "rpm"), [pack_release("373c7fd2", kind) for kind in kinds])
+        hosts = self.make_cluster("/", [pack_release("373c7fd2", kind) for kind in kinds])
+        packages = package_test.pack(*kinds, options=["--uncompressed"])
         with self.writing(hosts[0]):
-            for host, kind in zip(hosts, kinds):
+            for host, package in zip(hosts, packages):
                 before = self.pids(host)
                 with self.assertRaisesRegex(AssertionError, "no rolling upgrade"):
-                    host.install(packed(kind))
+                    host.install(package)
                 self.assertEqual(host.run("openefs", "--version").stdout, "openefs 0.2.0\n")
                 host.copy(package_test.OPENEFS, "/var/tmp/new")
                 host.run("chmod", "+x", "/var/tmp/new")
                 self.assertIn("no rolling upgrade", host.run("/var/tmp/new", "cluster", "restart", check=False).stderr)
                 self.assertEqual(self.pids(host), before)
-        with self.writing(hosts[0]):
-            for host in hosts:
-                host.run("systemctl", "stop", "openefs.target", *package_test.UNITS)
-            for host, kind in zip(hosts, kinds):
-                host.install(packed(kind))
-                host.run("systemctl", "start", "openefs.target")
-            self.await_finalized(hosts[0])
+        for host in hosts:
+            host.run("systemctl", "stop", "openefs.target", *package_test.UNITS)
+        for host, package in zip(hosts, packages):
+            host.install(package)
+            host.run("systemctl", "start", "openefs.target")
+        self.await_finalized(hosts[0])
         self.in_guest(hosts[1], READ)
 
     def test_the_deb_upgrades_a_running_0_3_0(self):
         old = pack_release("9d6fe1e5", "deb")
-        hosts = self.make_cluster(system("bookworm", "rpm"), [old] * 3)
+        hosts = self.make_cluster("/", [old] * 3)
         with self.writing(hosts[0]):
             self.replace(hosts[2], packed("deb"))
             self.replace(hosts[2], old)  # the way back is open until the upgrade is finalized

@@ -144,7 +144,7 @@ class Host:
             return self.run("dpkg", "-i", name)
         if name.endswith(".rpm"):
             return self.run("rpm", "--upgrade", name)
-        return self.run("sh", "-ec", 'umask 077; mkdir "$0.d"; cd "$0.d"; tar -xf "$0"; openefs-*/install; rm -r "$0.d"', name)
+        return self.run("sh", "-ec", 'umask 077; mkdir -p "$0.d"; cd "$0.d"; tar -xf "$0"; openefs-*/install; rm -r "$0.d"', name)
 
     def copy(self, source, target):
         with open(source, "rb") as file:

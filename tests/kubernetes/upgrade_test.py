@@ -15,7 +15,7 @@ from build_release import build_release, pack_release  # noqa: E402
 @functools.cache
 def released_chart(release):
     """Its image is RELEASE/openefs."""
-    root = KUBE / "released" / release
+    root = KUBE / release
     cloud().images[unpack_image(pack_release(release, "image"), root).replace("localhost/", release + "/")] = root
     return str(build_release(release).parents[3] / "deploy/helm/openefs")
 
