@@ -5,7 +5,7 @@ import sys
 import unittest
 
 from control_plane import KUBE, ROOT, wait_for
-from manual_case import UPGRADE, ManualCase, cloud
+from manual_case import ManualCase, cloud
 from simulated_nodes import unpack_image
 
 sys.path.append(str(ROOT / "tests/releases"))
