@@ -37,7 +37,8 @@ UNITS = ("openefs-metadata", "openefs-datanode@disk1", "openefs-control", "opene
 
 
 def pack(*formats, options=(), revision=1):
-    lab.run("cmake", "--build", BUILD, "--target", "openefs_package_files", timeout=900)
+    # Several tests may begin with this at once.
+    lab.run("flock", BUILD, "cmake", "--build", BUILD, "--target", "openefs_package_files", timeout=900)
     directory = tempfile.mkdtemp(prefix="openefs-package-")
     atexit.register(shutil.rmtree, directory, ignore_errors=True)
     return lab.run(PACK, *options, BUILD, directory, *formats, timeout=1800,

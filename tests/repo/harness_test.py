@@ -24,7 +24,6 @@ OWN_LAUNCHER = {
     "tests/harness/launcher.py",
     # They test how the program starts or stops.
     "tests/cli/dev_test.py",
-    "tests/cli/stop_test.py",
     "tests/net/hostile.py",
     # They start other builds, or start it in another root.
     "tests/deploy/formats_test.py",
