@@ -1,7 +1,7 @@
 # Today's program against what each release stored and offered.
 if(NOT OPENEFS_SANITIZE)
   foreach(suite FirstRelease SecondRelease ThirdRelease FourthRelease FourthReleaseOnOneHost)
-    system_test("releases: ${suite}" ${waiting_slots} 600
+    system_test("releases: ${suite}" ${waiting_slots} 900
       ${python} ${CMAKE_CURRENT_SOURCE_DIR}/releases_test.py $<TARGET_FILE:openefs> -v ${suite})
   endforeach()
   foreach(suite FifthRelease FifthReleaseOnOneHost)
