@@ -248,6 +248,8 @@ inline constexpr uint32_t kRulesTwoDiskCommits = 31;
 inline constexpr uint32_t kRulesRevokedRights = 31;
 // No entry is applied differently, but front-ends honour EfsFileSystem.source_ports.
 inline constexpr uint32_t kRulesSourcePorts = 31;
+// A purge looks for the next queued file behind the last one, not from the head of the queue.
+inline constexpr uint32_t kRulesResumedPurges = 31;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesTwoDiskCommits;

@@ -84,6 +84,8 @@ pb::FsError PurgeOrphansOp::Apply(OperationContext& context, const Request& requ
     } else if (!is_purged) {
       result->mutable_purge()->set_more(true);
       return pb::FS_OK;
+    } else if (context.environment.rules >= kRulesResumedPurges) {
+      from = keys::Purge(queued.fs, queued.inode);
     }
   }
   result->mutable_purge()->set_more(false);
