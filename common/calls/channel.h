@@ -4,8 +4,8 @@
 // Channel, the other one by Origin::Back. Inside one process the same interfaces are implemented by
 // direct calls above this layer. Rare methods are unary calls on the same connection.
 //
-// Sizes and back-pressure: at most kMaxCallsInFlight calls and kMaxBytesInFlight payload bytes per
-// end of a stream; beyond them Call answers RESOURCE_EXHAUSTED at once. One-way messages that wait
+// Sizes and back-pressure: each end of a stream bounds its calls in flight by lane and by flow
+// (lane_room.h); beyond that Call answers RESOURCE_EXHAUSTED at once. One-way messages that wait
 // for the stream are bounded too; beyond that they are dropped and counted
 // (openefs_peer_dropped_total).
 #pragma once
@@ -55,7 +55,18 @@ enum class Method : uint32_t {
 // For logs and metrics; "unknown" for other numbers.
 const char* MethodName(Method method);
 
+// Each lane has its own room on a stream, so a full one refuses no call of another. Numbers are on
+// the wire.
+enum class Lane : uint8_t {
+  kRequests = 0,
+  kWaits = 1,       // the peer holds the call until something happens
+  kHeartbeats = 2,  // small, and written before whatever else waits for the stream
+};
+inline constexpr size_t kLanes = 3;
+
+// Of one flow, and of the calls without a flow together.
 inline constexpr size_t kMaxCallsInFlight = 4096;
+// Of one lane.
 inline constexpr size_t kMaxBytesInFlight = size_t{256} << 20;
 
 // One-way messages that wait for a stream. Raft bounds its flight per follower and group to 16 MiB
@@ -68,6 +79,9 @@ inline constexpr size_t kMaxOneWayMessages = 1024;
 struct Message {
   std::string header;
   BufferList payload;
+  Lane lane = Lane::kRequests;  // a reply takes the lane of its request
+  // Of a request: whose it is, such as a file system's. No flow can fill its lane. 0: nobody's.
+  uint64_t flow = 0;
 };
 
 using ReplyCallback = absl::AnyInvocable<void(absl::StatusOr<Message>)>;

@@ -117,6 +117,7 @@ constexpr auto kPropertyRows = std::to_array<OperationProperties>({
   {kListRecalls,        kHost,  kReads,   kLoad, kSlot,   kSame,   kSmall, kBlind,  kFront,   NoFs},
   {kRepeatCloses,       kHost,  kRepeats, kLoad, kGroup,  kSame,   kLong,  kBlind,  kFront,   NoFs},
   {kPollLock,           kOwn,   kReads,   kLoad, kSlot,   kSame,   kLong,  kMinds,  kFront,   NoFs},
+  {kWatchLocks,         kOwn,   kReads,   kLoad, kSlot,   kSame,   kSmall, kBlind,  kFront,   NoFs},
 
   // Leased inodes.
   // Its sequence number finds a repeat; a second holder expires unused.

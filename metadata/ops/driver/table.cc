@@ -119,6 +119,7 @@
 #include "metadata/ops/nfs_state/set_client_id.h"
 #include "metadata/ops/nfs_state/test_stateid.h"
 #include "metadata/ops/nfs_state/unlock.h"
+#include "metadata/ops/nfs_state/watch_locks.h"
 #include "metadata/ops/quotas/count_owners.h"
 #include "metadata/ops/quotas/label_inode.h"
 #include "metadata/ops/quotas/label_tree.h"
@@ -319,6 +320,7 @@ using AllOperations = OperationList<
     TrackExtentsOp,
     UnlockOp,
     WatchLeasesOp,
+    WatchLocksOp,
     WriteCommitOp>;
 // clang-format on
 
