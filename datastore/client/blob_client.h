@@ -94,6 +94,8 @@ class BlobClient {
 
   // False: reads of blobs in the bucket, or writes to it, would fail at once.
   virtual bool ReachesBucket(bool /*writes*/) { return false; }
+  // How many bytes of writes the link to the bucket has room for at present. More would only wait.
+  virtual uint64_t BucketWindowBytes() { return 0; }
 
   // Forgets all fragments. OK only if every node that is not gone has forgotten.
   virtual void Delete(std::vector<BlobId> ids, absl::AnyInvocable<void(absl::Status)> done) = 0;

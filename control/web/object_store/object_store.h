@@ -112,6 +112,10 @@ class ObjectStore {
   // Deleting a missing object succeeds.
   virtual absl::Status Delete(const std::string& name) = 0;
 
+  // How many bytes callers should keep under way at present, to use the store at its speed.
+  enum class Direction { kUpload, kDownload };
+  virtual uint64_t WindowBytes(Direction) { return uint64_t{48} << 20; }
+
   // Frees what crashed writers left behind.
   virtual absl::Status RemoveAbandonedUploads() { return absl::OkStatus(); }
 
