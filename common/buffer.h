@@ -39,6 +39,15 @@ class Buffer {
     return Buffer(owner_, data_ + offset, length);
   }
 
+  // The bytes, to be changed in place. Null unless a MutableBuffer has made them and no other
+  // Buffer refers to any part of it.
+  char* MutableIfUnshared() {
+    // Dropping this copy orders the caller's writes after the reads of all former sharers.
+    const std::shared_ptr<const void> copy = owner_;
+    const bool is_mutable = std::get_deleter<std::default_delete<char[]>>(copy) != nullptr;
+    return is_mutable && copy.use_count() == 2 ? const_cast<char*>(data_) : nullptr;
+  }
+
  private:
   std::shared_ptr<const void> owner_;
   const char* data_ = nullptr;

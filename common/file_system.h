@@ -32,6 +32,11 @@ class File {
   // of it may be written. INTERNAL: anything else.
   virtual absl::Status WriteAt(uint64_t offset, std::vector<iovec> pieces) = 0;
 
+  // As WriteAt, past the page cache, which forgets what it has of these bytes. They still need a
+  // Sync. `offset`, `size` and `bytes` are multiples of kDirectAlign. UNIMPLEMENTED: not with this
+  // file, or not now; some of it may be written.
+  virtual absl::Status WriteDirect(uint64_t offset, const char* bytes, size_t size) = 0;
+
   // Reads up to `size` bytes; fewer only at the end of the file. DATA_LOSS: the disk cannot give
   // back what is there. INTERNAL: any other error, which says nothing about the bytes.
   virtual absl::StatusOr<size_t> ReadAt(uint64_t offset, char* out, size_t size) = 0;

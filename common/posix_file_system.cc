@@ -54,16 +54,16 @@ class PosixFile final : public File {
   ~PosixFile() override { ::close(fd_); }
 
   absl::Status WriteAt(uint64_t offset, std::vector<iovec> pieces) override {
-    std::span<iovec> rest(pieces);
-    while (!rest.empty()) {
-      const auto count = static_cast<int>(std::min<size_t>(rest.size(), IOV_MAX));
-      const ssize_t written = ::pwritev(fd_, rest.data(), count, static_cast<off_t>(offset));
-      if (written < 0 && errno == EINTR) continue;
-      if (written < 0) return Failed("write", path_, errno);
-      offset += static_cast<uint64_t>(written);
-      rest = Skip(rest, static_cast<size_t>(written));
-    }
-    return absl::OkStatus();
+    return WriteTo(fd_, offset, pieces);
+  }
+
+  absl::Status WriteDirect(uint64_t offset, const char* bytes, size_t size) override {
+    const int fd = OpenDirect(O_WRONLY);
+    if (fd < 0) return absl::UnimplementedError("cannot be written past the page cache");
+    iovec piece{const_cast<char*>(bytes), size};
+    absl::Status written = WriteTo(fd, offset, {&piece, 1});
+    ::close(fd);
+    return written;
   }
 
   absl::StatusOr<size_t> ReadAt(uint64_t offset, char* out, size_t size) override {
@@ -85,10 +85,8 @@ class PosixFile final : public File {
     return stat.cached * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
   }
 
-  // Opened anew for each read: a few microseconds beside those of a disk, and a node has as many
-  // segments as a process may have files open.
   absl::StatusOr<size_t> ReadDirect(uint64_t offset, char* out, size_t size) override {
-    const int fd = ::open(path_.c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC);
+    const int fd = OpenDirect(O_RDONLY);
     if (fd < 0) return absl::UnimplementedError("cannot be read past the page cache");
     absl::StatusOr<size_t> n = ReadFrom(fd, offset, out, size);
     ::close(fd);
@@ -118,6 +116,36 @@ class PosixFile final : public File {
   void DropCache() override { (void)::posix_fadvise(fd_, 0, 0, POSIX_FADV_DONTNEED); }
 
  private:
+  // Opened anew for each read or write: a few microseconds beside those of a disk, and a node has
+  // as many segments as a process may have files open. Negative: the file system refuses, or the
+  // path names another file by now.
+  int OpenDirect(int access) const {
+    const int fd = ::open(path_.c_str(), access | O_DIRECT | O_CLOEXEC);
+    if (fd < 0) return fd;
+    struct stat ours;
+    struct stat opened;
+    if (::fstat(fd_, &ours) == 0 && ::fstat(fd, &opened) == 0 && ours.st_dev == opened.st_dev &&
+        ours.st_ino == opened.st_ino) {
+      return fd;
+    }
+    ::close(fd);
+    return -1;
+  }
+
+  absl::Status WriteTo(int fd, uint64_t offset, std::span<iovec> rest) const {
+    while (!rest.empty()) {
+      const auto count = static_cast<int>(std::min<size_t>(rest.size(), IOV_MAX));
+      const ssize_t written = ::pwritev(fd, rest.data(), count, static_cast<off_t>(offset));
+      if (written < 0 && errno == EINTR) continue;
+      if (written < 0 && errno == EINVAL && fd != fd_)
+        return absl::UnimplementedError("cannot be written like this");
+      if (written < 0) return Failed("write", path_, errno);
+      offset += static_cast<uint64_t>(written);
+      rest = Skip(rest, static_cast<size_t>(written));
+    }
+    return absl::OkStatus();
+  }
+
   absl::StatusOr<size_t> ReadFrom(int fd, uint64_t offset, char* out, size_t size) const {
     size_t done = 0;
     while (done < size) {

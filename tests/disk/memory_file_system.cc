@@ -29,6 +29,18 @@ class MemoryFileSystem::MemoryFile final : public File {
     return files_->WriteAt(content_.get(), offset, std::move(bytes));
   }
 
+  // The disk's own cache loses and tears it as the page cache does.
+  absl::Status WriteDirect(uint64_t offset, const char* bytes, size_t size) override {
+    const uintptr_t all = offset | size | reinterpret_cast<uintptr_t>(bytes);
+    if (all % kDirectAlign != 0) return absl::InternalError("not aligned");
+    {
+      MutexLock lock(files_->mu_);
+      if (files_->refuses_direct_writes_) return absl::UnimplementedError("");
+      files_->direct_written_bytes_ += size;
+    }
+    return files_->WriteAt(content_.get(), offset, std::string(bytes, size));
+  }
+
   absl::StatusOr<size_t> ReadAt(uint64_t offset, char* out, size_t size) override {
     MutexLock lock(files_->mu_);
     return files_->Read(*content_, content_->cached, offset, out, size);
@@ -359,6 +371,16 @@ void MemoryFileSystem::SetUncached(bool direct) {
 int MemoryFileSystem::direct_reads() const {
   MutexLock lock(mu_);
   return direct_reads_;
+}
+
+void MemoryFileSystem::RefuseDirectWrites(bool refuse) {
+  MutexLock lock(mu_);
+  refuses_direct_writes_ = refuse;
+}
+
+uint64_t MemoryFileSystem::direct_written_bytes() const {
+  MutexLock lock(mu_);
+  return direct_written_bytes_;
 }
 
 void MemoryFileSystem::SetCapacity(uint64_t bytes) {

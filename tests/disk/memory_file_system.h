@@ -58,6 +58,8 @@ class MemoryFileSystem final : public FileSystem {
   // From now on files say that nothing of them is cached; without direct reads, unless `direct`.
   void SetUncached(bool direct);
   int direct_reads() const;
+  void RefuseDirectWrites(bool refuse);
+  uint64_t direct_written_bytes() const;
   void SetCapacity(uint64_t bytes);  // of all files: writes beyond it are RESOURCE_EXHAUSTED
 
  private:
@@ -108,6 +110,8 @@ class MemoryFileSystem final : public FileSystem {
   bool uncached_ ABSL_GUARDED_BY(mu_) = false;
   bool direct_ ABSL_GUARDED_BY(mu_) = false;
   int direct_reads_ ABSL_GUARDED_BY(mu_) = 0;
+  bool refuses_direct_writes_ ABSL_GUARDED_BY(mu_) = false;
+  uint64_t direct_written_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t free_bytes_ ABSL_GUARDED_BY(mu_) = uint64_t{1} << 40;
   uint64_t capacity_ ABSL_GUARDED_BY(mu_) = uint64_t{1} << 40;
 };

@@ -42,6 +42,10 @@ class StallingFileSystem final : public FileSystem {
       if (*fault_ == Fault::kReadOnly) return absl::InternalError("Read-only file system");
       return real_->WriteAt(offset, std::move(pieces));
     }
+    absl::Status WriteDirect(uint64_t offset, const char* bytes, size_t size) override {
+      if (*fault_ == Fault::kReadOnly) return absl::InternalError("Read-only file system");
+      return real_->WriteDirect(offset, bytes, size);
+    }
     absl::Status Sync() override {
       const bool resumed = Eventually([this] { return *fault_ != Fault::kHung; });
       return resumed ? real_->Sync() : absl::InternalError("the test left the disk hung");
