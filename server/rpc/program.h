@@ -70,6 +70,8 @@ class ConnectionState {
   // Set by the connection. The program says by it that a request of so many bytes begins or ends to
   // wait for its turn, which may take long: such a request leaves the server's budget to others.
   std::function<void(bool waits, size_t record_bytes)> on_park;
+  // Set by the connection. Any thread may call it to run a task on the connection's thread, later.
+  std::function<void(std::function<void()> task)> post;
   // False: its requests that wait are not what makes their room scarce, so it is read on.
   virtual bool CrowdsWaiters() const { return true; }
 

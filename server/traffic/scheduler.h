@@ -49,6 +49,9 @@ class Scheduler {
     Resource resource;
     Requester requester;
     uint64_t bytes = 0;
+    // The call is overdue, or has entered while its file system is stalled. It runs at most once,
+    // on any thread, under the scheduler's lock. May be null.
+    absl::AnyInvocable<void()> on_late = nullptr;
 
     // The scheduler sets these.
     int64_t admitted_ns = 0;

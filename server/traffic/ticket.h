@@ -125,10 +125,16 @@ class Slot {
   void set_served(bool served) { served_ = served; }
 
  private:
+  enum class Late { kNoticed, kParked, kEnded };
+
   Scheduler& scheduler() const { return ticket_->connection_.flow().scheduler(); }
+  // As Scheduler::Call::on_late. The request is parked until its call ends, so that calls which
+  // hang leave the server's budget to other file systems.
+  void ParkSoon();
 
   Ticket* const ticket_;
   Scheduler::Call call_;
+  std::shared_ptr<Late> late_;  // null: the call is not late
   int64_t came_ns_ = 0;
   bool entered_ = false;
   bool served_ = false;
