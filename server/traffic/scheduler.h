@@ -5,6 +5,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <optional>
@@ -51,7 +52,7 @@ class Scheduler {
     uint64_t bytes = 0;
     // The call is overdue, or has entered while its file system is stalled. It runs at most once,
     // on any thread, under the scheduler's lock. May be null.
-    absl::AnyInvocable<void()> on_late = nullptr;
+    std::function<void()> on_late = nullptr;
 
     // The scheduler sets these.
     int64_t admitted_ns = 0;
