@@ -21,6 +21,11 @@ std::string BehindMergesOf(FileSystemId fs) {
   return MergeKeyPrefix() + EncodeU64(ShardId(fs, ShardCount(fs) - 1)) + EncodeU64(UINT64_MAX);
 }
 
+std::string BeforeMerge(std::string key) {
+  const size_t at = key.size() - sizeof(InodeId);
+  return key.replace(at, sizeof(InodeId), EncodeU64(DecodeU64(key.substr(at)) - 1));
+}
+
 std::string OldDataFrom(std::string_view key, uint64_t offset) {
   KeyReader ids(absl::string_view(key.data(), key.size()));
   ids.SkipPrefix();

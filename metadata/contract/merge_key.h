@@ -20,6 +20,9 @@ absl::StatusOr<FileSystemId> FileSystemOfMerge(std::string_view key);
 // one.
 std::string BehindMergesOf(FileSystemId fs);
 
+// As pb::ListMerges.after: the list begins with the file of that key.
+std::string BeforeMerge(std::string key);
+
 // As pb::ListOldData.after: the list begins at `offset` of the file of that key.
 std::string OldDataFrom(std::string_view key, uint64_t offset);
 

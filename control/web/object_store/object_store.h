@@ -114,7 +114,7 @@ class ObjectStore {
 
   // How many bytes callers should keep under way at present, to use the store at its speed.
   enum class Direction { kUpload, kDownload };
-  virtual uint64_t WindowBytes(Direction) { return uint64_t{48} << 20; }
+  virtual uint64_t WindowBytes(Direction) { return uint64_t{64} << 20; }
 
   // Frees what crashed writers left behind.
   virtual absl::Status RemoveAbandonedUploads() { return absl::OkStatus(); }
