@@ -49,6 +49,8 @@ struct JobContext {
   int64_t data_node_patience_ms = 5'000;
   JobPartition partition = {};
   bool concurrent = false;  // work may outlast the round, on other threads
+  // A round that waits for a slow link calls it now and then, unless it is null.
+  std::function<void()> renew_lease = nullptr;
 };
 
 enum class RoundEnd {

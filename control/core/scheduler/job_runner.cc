@@ -77,7 +77,10 @@ void JobRunner::Loop(Scheduled& scheduled) {
 }
 
 void JobRunner::RunRound(Scheduled& scheduled, const metadata::ClusterStatePtr& cluster) {
-  const auto held = scheduled.lease->Hold(clock_->MonotonicMs(), scheduled.job->NeedsWorkers());
+  const auto hold = [this, &scheduled, needs_workers = scheduled.job->NeedsWorkers()] {
+    return scheduled.lease->Hold(clock_->MonotonicMs(), needs_workers);
+  };
+  const auto held = hold();
   scheduled.leading->Set(held.ok() && scheduled.lease->leads());
   if (held.ok() && !held->has_value()) {
     scheduled.due_ms = clock_->MonotonicMs() + scheduled.lease_ms / 2;
@@ -85,6 +88,7 @@ void JobRunner::RunRound(Scheduled& scheduled, const metadata::ClusterStatePtr& 
   }
   JobContext context{*metadata_, *blobs_, connect_, *clock_, signal_, cluster, *scheduled.items};
   context.concurrent = true;
+  context.renew_lease = [hold] { hold().IgnoreError(); };  // the next round learns the outcome
   if (held.ok()) context.partition = **held;
   const absl::StatusOr<RoundEnd> round =
       held.ok() ? scheduled.job->RunRound(context) : absl::StatusOr<RoundEnd>(held.status());

@@ -89,6 +89,7 @@ void QueuedJob::RunOnThreads(const JobContext& context) {
     while (const auto key = TakeOwn(context, now_ms)) {
       threads_[*key] = std::jthread(
           [key = *key, step = steps_.at(*key), own = context, outcomes = outcomes_]() mutable {
+            own.renew_lease = nullptr;  // the job's thread renews it
             outcomes->Put({key, (*step)(own)});
           });
     }
