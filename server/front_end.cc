@@ -62,7 +62,7 @@ rpc::ServerOptions ServerOptionsOf(const FrontEndOptions& options) {
   server.congestion_control = options.tcp_congestion_control;
   server.await_addresses = !options.mount_target_interface.empty();
   server.proxy_protocol_from = options.proxy_protocol_from;
-  server.max_held_bytes = FitToMemoryLimit(server.max_held_bytes, 4);
+  server.max_held_bytes = FitToMemoryLimit(server.max_held_bytes, 8);
   return server;
 }
 

@@ -8,6 +8,9 @@
 #include "common/calls/channel.h"
 #include "common/crc32c.h"
 #include "common/limit_use.h"
+#include "common/metrics/metrics.h"
+#include "common/resource_limits.h"
+#include "common/shared_bytes.h"
 #include "common/worker_pool.h"
 #include "datastore/node/data_node.h"
 
@@ -56,12 +59,40 @@ void PutFragment(DataNode* node, Message request, ReplyCallback reply) {
             ReplyEmpty(std::move(reply)));
 }
 
-void GetFragment(DataNode* node, Message request, ReplyCallback reply) {
+// Bytes that were read and that their callers have not taken yet. One slow caller may hold two
+// thirds of them.
+constexpr uint64_t kMaxUnsentBytes = uint64_t{128} << 20;
+// A stream's limit on calls bounds smaller replies.
+constexpr size_t kLeastCountedBytes = 8 << 10;
+
+// Keeps a reply's bytes, and their reservation until the stream has sent them.
+struct UnsentReply {
+  ~UnsentReply() { room->GiveBack(holder, bytes.size()); }
+  std::shared_ptr<SharedBytes> room;
+  SharedBytes::Holder holder;
+  Buffer bytes;
+};
+
+absl::StatusOr<Buffer> CountUntilSent(const std::shared_ptr<SharedBytes>& room, uint64_t stream,
+                                      Buffer bytes) {
+  if (bytes.size() < kLeastCountedBytes) return bytes;
+  const auto unsent = std::make_shared<UnsentReply>();
+  unsent->room = room;
+  if (!room->TryTake(unsent->holder, stream, bytes.size())) {
+    return absl::AbortedError("data node busy: too many replies are not sent yet");
+  }
+  unsent->bytes = std::move(bytes);
+  return Buffer(unsent, unsent->bytes.data(), unsent->bytes.size());
+}
+
+void GetFragment(DataNode* node, const std::shared_ptr<SharedBytes>& room, uint64_t stream,
+                 const Message& request, ReplyCallback reply) {
   pb::GetFragmentRequest header;
   if (!Decode(node, request, &header, reply)) return;
   node->Get(IdOf(header.fragment()), header.offset(), header.length(),
             RequesterOf(header.requester()),
-            [reply = std::move(reply)](absl::StatusOr<Buffer> bytes) mutable {
+            [room, stream, reply = std::move(reply)](absl::StatusOr<Buffer> bytes) mutable {
+              if (bytes.ok()) bytes = CountUntilSent(room, stream, *std::move(bytes));
               if (!bytes.ok()) return reply(bytes.status());
               pb::GetFragmentResponse response;
               response.set_crc32c(Crc32c(bytes->view()));
@@ -125,7 +156,14 @@ void ServeDataNode(DataNode* node, calls::Server* server) {
     });
   };
   serve(calls::Method::kPutFragment, PutFragment);
-  serve(calls::Method::kGetFragment, GetFragment);
+  const auto room = std::make_shared<SharedBytes>(
+      FitToMemoryLimit(kMaxUnsentBytes, 4),
+      &metrics::GetGauge("openefs_datanode_unsent_bytes", "Bytes that were read and not sent yet"));
+  server->RegisterWithOrigin(
+      calls::Method::kGetFragment,
+      [node, room](const Message& request, ReplyCallback reply, calls::Origin& origin) {
+        GetFragment(node, room, origin.id(), request, std::move(reply));
+      });
   serve(calls::Method::kDeleteFragments, DeleteFragments);
   auto pool = std::make_shared<WorkerPool>(kListThreads, kMaxQueuedLists);
   server->Register(calls::Method::kListFragments,

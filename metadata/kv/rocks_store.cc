@@ -46,6 +46,10 @@ constexpr size_t kFilterBlockBytes = size_t{16} << 10;
 // Each group: memory before a table is written, and how many such buffers may wait for the disk.
 constexpr size_t kWriteBufferBytes = size_t{16} << 20;
 constexpr int kWriteBuffers = 3;
+// The buffers that all stores of the process are filling. RocksDB's WriteBufferManager would let
+// idle stores keep theirs, and flush a busy store at every write.
+constexpr uint64_t kAllWriteBuffersBytes = uint64_t{128} << 20;
+constexpr uint64_t kLeastWriteBufferBytes = uint64_t{2} << 20;
 constexpr int kBloomBitsPerKey = 10;  // one false positive in a hundred
 // The same for a memtable: its share of the memory, some 16 bits for a row.
 constexpr double kMemtableBloomShare = 0.01;
@@ -75,6 +79,20 @@ constexpr size_t kDenseDeletionsWindow = 16'384;
 constexpr size_t kVerifyReadAheadBytes = size_t{1} << 20;
 
 std::atomic<bool> compact_deleted_rows{false};
+std::atomic<uint64_t> open_stores{0};
+
+rocksdb::Status FlushBeyondShare(rocksdb::DB& db) {
+  const uint64_t share =
+      std::max(FitToMemoryLimit(kAllWriteBuffersBytes, 16) / open_stores, kLeastWriteBufferBytes);
+  if (share >= kWriteBufferBytes) return rocksdb::Status::OK();
+  uint64_t bytes = 0;
+  db.GetIntProperty(rocksdb::DB::Properties::kCurSizeActiveMemTable, &bytes);
+  if (bytes <= share) return rocksdb::Status::OK();
+  rocksdb::FlushOptions options;
+  options.wait = false;
+  options.allow_write_stall = true;  // a later write waits, as after a full buffer
+  return db.Flush(options);
+}
 
 // A flush or compaction that fails leaves writes that were accepted and will not last. Where
 // nothing but room is missing, a compaction is tried again every second, and a flush waits
@@ -301,9 +319,12 @@ RocksStore::RocksStore(std::string directory, std::unique_ptr<rocksdb::Env> env,
       db_(std::move(db)),
       cursors_(std::move(cursors)),
       on_read_error_(std::bind_front(MarkIfDamaged, directory_)),
-      empty_(db_->GetLatestSequenceNumber()) {}
+      empty_(db_->GetLatestSequenceNumber()) {
+  ++open_stores;
+}
 
 RocksStore::~RocksStore() {
+  --open_stores;
   const auto listeners = db_->GetDBOptions().listeners;
   for (const auto& listener : listeners) {
     if (auto* stopper = dynamic_cast<StopOnBackgroundError*>(listener.get())) stopper->Close();
@@ -330,8 +351,9 @@ absl::Status RocksStore::Write(const OrderedChanges& changes) {
   options.disableWAL = true;  // the Raft log is replayed from the last flush
   empty_.BeforeWrite(changes);
   const rocksdb::Status written = db_->Write(options, &batch);
-  if (written.ok()) empty_.AfterWrite(db_->GetLatestSequenceNumber());
-  return ToStatus(written, "write");
+  if (!written.ok()) return ToStatus(written, "write");
+  empty_.AfterWrite(db_->GetLatestSequenceNumber());
+  return ToStatus(FlushBeyondShare(*db_), "flush");
 }
 
 void RocksStore::NoteDroppedBytes(uint64_t bytes) {

@@ -1,6 +1,7 @@
 #include "metadata/service/proposal_queue.h"
 
 #include <algorithm>
+#include <atomic>
 #include <iterator>
 #include <utility>
 
@@ -10,6 +11,20 @@
 #include "metadata/service/service_metrics.h"
 
 namespace openefs::metadata {
+namespace {
+
+std::atomic<size_t> bytes_of_all_queues{0};
+
+size_t MostBytesQueued() {
+  return bytes_of_all_queues > kMaxBytesOfAllQueues ? kLeastBytesQueued : kMaxBytesQueued;
+}
+
+}  // namespace
+
+ProposalQueue::~ProposalQueue() {
+  pump_soon_->Close();
+  bytes_of_all_queues -= queued_bytes();
+}
 
 void ProposalQueue::Push(SharedRequest request, size_t bytes, Done done) {
   const Requester requester = RequesterOf(*request);
@@ -18,11 +33,12 @@ void ProposalQueue::Push(SharedRequest request, size_t bytes, Done done) {
     MutexLock lock(mu_);
     if (!queue_.HasRoom(requester, segments_ + 1, kMaxSegmentsQueued)) {
       limit = "mutations";
-    } else if (!queue_.HasRoom(requester, bytes_ + bytes, kMaxBytesQueued)) {
+    } else if (!queue_.HasRoom(requester, bytes_ + bytes, MostBytesQueued())) {
       limit = "mutation_bytes";
     } else {
       ++segments_;
       bytes_ += bytes;
+      bytes_of_all_queues += bytes;
       waiting_bytes_ += bytes;
       queue_.Push(requester, {std::move(request), bytes, std::move(done)});
     }
@@ -159,6 +175,7 @@ void ProposalQueue::Return(std::vector<Waiting>* batch,
     Waiting& waiting = (*batch)[i];
     ++segments_;
     bytes_ += waiting.bytes;
+    bytes_of_all_queues += waiting.bytes;
     waiting_bytes_ += waiting.bytes;
     queue_.PutBack(std::exchange(waiting, {}));
   }
@@ -174,7 +191,10 @@ void ProposalQueue::Finish(uint64_t number, int64_t proposed_ns, std::vector<Wai
     --entries_in_flight_;
     persisted_ = std::max(persisted_, number);
     segments_ -= batch.size();
-    for (const Waiting& waiting : batch) bytes_ -= waiting.bytes;
+    for (const Waiting& waiting : batch) {
+      bytes_ -= waiting.bytes;
+      bytes_of_all_queues -= waiting.bytes;
+    }
     if (status.ok()) Return(&batch, responses);
   }
   Pump();           // first: the log shall not idle while callbacks run

@@ -44,6 +44,9 @@ inline constexpr size_t kMaxEntryBytes = size_t{1} << 20;
 // (replica_node.h), because an entry is held twice on its way there.
 inline constexpr size_t kMaxSegmentsQueued = 8'192;
 inline constexpr size_t kMaxBytesQueued = size_t{32} << 20;
+// While the queues of all groups of the process hold more than the first, each takes the second.
+inline constexpr size_t kMaxBytesOfAllQueues = 3 * kMaxBytesQueued;
+inline constexpr size_t kLeastBytesQueued = size_t{4} << 20;
 
 class ProposalQueue {
  public:
@@ -63,7 +66,7 @@ class ProposalQueue {
         clock_(clock),
         random_(random),
         unlogged_(unlogged) {}
-  ~ProposalQueue() { pump_soon_->Close(); }
+  ~ProposalQueue();
 
   // This node begins to lead. Its entries say since when.
   void BeginTerm() { leading_since_ms_ = static_cast<uint64_t>(clock_->WallMs()); }

@@ -45,8 +45,11 @@ void Raft::HandleAppend(pb::RaftMessage& m) {
   if (installing_.has_value()) return;
   if (m.log_index() < hard_.commit) return AcknowledgeAppend(m.from(), hard_.commit);
   if (!log_.Matches(m.log_index(), m.log_term())) return RejectAppend(m);
-  // As if lost: the leader sends it again when the state machine has caught up.
-  if (m.entries_size() > 0 && log_.cached_bytes() > options_.max_unapplied_bytes) return;
+  // As if lost: the leader sends it again when the state machine has caught up. Entries that
+  // are not committed may need this very message to become so.
+  const bool is_behind =
+      log_.cached_bytes() > options_.max_unapplied_bytes && applied_ < hard_.commit;
+  if (m.entries_size() > 0 && is_behind) return;
   const uint64_t last = m.log_index() + m.entries_size();
   StoreEntries(m);
   CommitTo(std::min(m.commit(), last));

@@ -143,6 +143,12 @@ void Raft::OnApplied(uint64_t index) {
   log_.Evict(applied_, options_.cache_bytes);
 }
 
+void Raft::SetMemoryLimits(size_t cache_bytes, size_t max_unapplied_bytes) {
+  options_.cache_bytes = cache_bytes;
+  options_.max_unapplied_bytes = max_unapplied_bytes;
+  if (!installing_.has_value()) log_.Evict(applied_, options_.cache_bytes);
+}
+
 void Raft::Compact(uint64_t first_index) {
   OPENEFS_CHECK(first_index <= applied_ + 1);
   log_.CompactTo(first_index);

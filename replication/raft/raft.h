@@ -153,6 +153,10 @@ class Raft {
   // `durable.log` ends at or after applied_index, and begins at or before applied_index + 1.
   Raft(RaftOptions options, DurableState durable);
 
+  // Replaces RaftOptions::cache_bytes and max_unapplied_bytes, which a node divides among its
+  // groups.
+  void SetMemoryLimits(size_t cache_bytes, size_t max_unapplied_bytes);
+
   // ---- input ----
   void Tick();
   void Step(pb::RaftMessage message);
@@ -368,7 +372,7 @@ class Raft {
   Ready::ConfigurationNews CurrentConfiguration() const;
   bool ConfigurationIsNews() const;
 
-  const RaftOptions options_;
+  RaftOptions options_;  // constant but for SetMemoryLimits
 
   LogView log_;
   HardState hard_;

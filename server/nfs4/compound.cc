@@ -245,6 +245,7 @@ awaitable<CompoundAnswer> RunCompound(Services& services, CompoundCall call) {
   context.client = std::move(call.client);
   context.tunnel_client = call.tunnel_client;
   context.traffic = call.traffic;
+  context.reply_room = call.reply_room;
   context.exported_now = std::move(call.exported_now);
   context.io.message_bytes = call.record_bytes;
   const DecodedOperation& first = compound->operations.front();

@@ -36,8 +36,9 @@ struct CompoundCall {
   traffic::Connection* traffic = nullptr;  // null: it is neither throttled nor counted
   // With `traffic`: what is exported to the connection by now. Null: nothing any more.
   std::function<std::shared_ptr<const Export>()> exported_now = {};
-  uint64_t* tunnel_client = nullptr;  // as in CompoundContext
-  bool may_be_resent = false;         // as in pb::SlotRef
+  uint64_t* tunnel_client = nullptr;     // as in CompoundContext
+  bool may_be_resent = false;            // as in pb::SlotRef
+  rpc::ReplyRoom* reply_room = nullptr;  // as in CompoundContext
 };
 
 struct CompoundAnswer {

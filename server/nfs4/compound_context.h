@@ -38,6 +38,7 @@ struct CompoundContext {
 
   traffic::Connection* traffic = nullptr;  // null: the COMPOUND is neither throttled nor counted
   traffic::Ticket* ticket = nullptr;       // while it runs; null: it passes no gate
+  rpc::ReplyRoom* reply_room = nullptr;    // with `traffic`; null: the reply needs no reservation
   // With `traffic`: what is exported to the connection by now. Null: nothing any more.
   std::function<std::shared_ptr<const Export>()> exported_now = {};
   Requester requester;     // as the throttle knows the client

@@ -147,6 +147,12 @@ boost::asio::awaitable<void> CompoundRunner::RunInTurn(size_t first, metering::R
     const bool may_run = co_await AwaitTurn(ticket, context_);
     if (!may_run || must_be_fresh) co_return LeaveUndecided();
   }
+  const size_t reply_bytes = std::min(MostReplyBytes(operations_), limit_.bytes);
+  if (context_.reply_room != nullptr && reply_bytes > rpc::ReplyRoom::kSmallReplyBytes &&
+      !context_.reply_room->TryReserve(reply_bytes)) {
+    const bool has_room = co_await ticket.WaitForReplyRoom(*context_.reply_room, reply_bytes);
+    if (!has_room || must_be_fresh) co_return LeaveUndecided();
+  }
   context_.ticket = &ticket;
   co_await RunAll(first);
   context_.ticket = nullptr;

@@ -24,4 +24,13 @@ std::optional<metering::RequestIo> ExpectedIo(std::span<const DecodedOperation> 
   return names_file ? std::optional(io) : std::nullopt;
 }
 
+size_t MostReplyBytes(std::span<const DecodedOperation> operations) {
+  size_t bytes = 0;
+  for (const auto& [opcode, status, operation] : operations) {
+    if (status != NFS4_OK) break;
+    bytes += operation->ReplyBytes();
+  }
+  return bytes;
+}
+
 }  // namespace openefs::nfs4

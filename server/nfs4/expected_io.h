@@ -14,4 +14,7 @@ namespace openefs::nfs4 {
 std::optional<metering::RequestIo> ExpectedIo(std::span<const DecodedOperation> operations,
                                               metering::RequestIo io);
 
+// The most that the results of `operations` can take.
+size_t MostReplyBytes(std::span<const DecodedOperation> operations);
+
 }  // namespace openefs::nfs4

@@ -57,6 +57,10 @@ class Mount final : public rpc::ConnectionState {
 
   bool CrowdsWaiters() const override { return traffic_->flow().HasParkedMuch(); }
 
+  uint64_t Tenant() const override {
+    return traffic_.has_value() ? reinterpret_cast<uintptr_t>(&traffic_->flow()) : 0;
+  }
+
   // A reply may come before the connection's first request.
   std::string ClientName() const override {
     const auto exported = exported_ != nullptr ? exported_ : exports_->Find(arrival_);
@@ -193,6 +197,7 @@ boost::asio::awaitable<rpc::Results> NfsProgram::Run(rpc::Call call) {
                         mount->arrival()->peer,    std::move(call.client),
                         mount->traffic(),          [mount] { return mount->exported(); },
                         mount->tunnel_client()};
+  compound.reply_room = call.reply_room;
   compound.may_be_resent = mount->CountRequest();
   const int64_t began_ns = services_->clock().MonotonicNs();
   mount->NoteRequest(began_ns / 1'000'000);

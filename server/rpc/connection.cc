@@ -12,7 +12,6 @@
 #include <boost/asio/read.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
-#include <chrono>
 #include <exception>
 #include <optional>
 #include <utility>
@@ -37,16 +36,6 @@ constexpr size_t kTurnBytes = 256 << 10;
 // kernel at once).
 constexpr size_t kWriteBytes = 1 << 20;
 constexpr size_t kWritePieces = 64;
-
-// What a request is taken to need for its reply until that is there: more than most, less than a
-// READ of a MiB.
-constexpr size_t kReplyEstimate = 64 << 10;
-
-// How often who is held up by the server's budget looks again.
-constexpr auto kBudgetPause = std::chrono::milliseconds(50);
-
-// Half a record may stand still for so long while the server's budget is spent.
-constexpr int64_t kScarceMs = 2'000;
 
 constexpr uint32_t kLastFragmentBit = 0x80000000;
 
@@ -112,12 +101,13 @@ Connection::Connection(boost::asio::ip::tcp::socket socket,
       port_(port),
       socket_(std::move(socket)),
       room_(socket_.get_executor()),
-      assembler_(environment.limits.max_record_bytes),
+      assembler_(environment.limits.max_record_bytes, kSmallRecordBytes),
       last_record_ms_(environment.now_ms()) {}
 
 Connection::~Connection() {
   Metrics().requests.Add(-static_cast<int64_t>(requests_));
   environment_.budget->Change(-charged_bytes_);
+  ReleaseIncoming(0);
 }
 
 void Connection::Start() {
@@ -133,6 +123,8 @@ void Connection::Start() {
       },
       [self = shared_from_this()](std::exception_ptr failure) {
         if (failure) self->Close();  // out of memory
+        self->assembler_.Fail();
+        self->ReleaseIncoming(0);
       });
 }
 
@@ -249,17 +241,25 @@ awaitable<void> Connection::ReadLoop() {
       if (probe_.has_value()) co_await AnswerProbe(*std::exchange(probe_, std::nullopt));
       Charge();
       while (Full() && !closed_) co_await WaitForRoom();
+      if (assembler_.in_record() && IsOverBudget()) co_await WaitForBudget();
       if (closed_ || draining_) co_return;
     }
     if (assembler_.failed()) {
       Metrics().malformed.Add();
       Close();
-    } else {
-      NoteRecordBegin();
-      Charge();
+      co_return;
+    }
+    NoteRecordBegin();
+    Charge();
+    if (assembler_.wanted_bytes() > 0) {
+      co_await ReserveRecord();
+    } else if (assembler_.in_large_record() || !IsOverBudget()) {
       // A large record that has begun is finished: that, or its time limit, gives its bytes back.
-      const bool may_begin = assembler_.in_large_record() || !environment_.budget->Spent();
-      co_await (may_begin ? ReadMore() : WaitForBudget());
+      co_await ReadMore();
+    } else {
+      assembler_.ReleaseIfIdle();
+      co_await WaitUntilReadable();  // a client that has nothing to say does not keep looking
+      co_await WaitForBudget();
     }
   }
 }
@@ -270,6 +270,7 @@ awaitable<void> Connection::ReadMore() {
     assembler_.ReleaseIfIdle();
     co_await socket_.async_wait(boost::asio::ip::tcp::socket::wait_read, kUseTuple);
     turn_bytes_ = 0;
+    if (IsOverBudget()) co_return;
   }
   const std::span<char> space = assembler_.Space();
   boost::system::error_code error;
@@ -296,35 +297,6 @@ awaitable<void> Connection::ReadMore() {
   turn_bytes_ = 0;
 }
 
-// Who has nothing to say does not keep looking.
-awaitable<void> Connection::WaitForBudget() {
-  if (tls_ == nullptr || !tls_->HasUnread()) {
-    co_await socket_.async_wait(boost::asio::ip::tcp::socket::wait_read, kUseTuple);
-  }
-  held_up_ = true;
-  while (!closed_ && !draining_ && environment_.budget->Spent()) {
-    room_.expires_after(kBudgetPause);
-    co_await room_.async_wait(kUseTuple);
-  }
-  held_up_ = false;
-  if (record_began_ms_ != 0) record_began_ms_ = environment_.now_ms();  // the wait was our doing
-}
-
-void Connection::Charge() {
-  const auto held = static_cast<int64_t>(assembler_.held_bytes() + request_bytes_ + reply_bytes_ +
-                                         requests_ * kReplyEstimate);
-  if (held != charged_bytes_) {
-    environment_.budget->Change(held - std::exchange(charged_bytes_, held));
-  }
-}
-
-void Connection::OnPark(bool waits, size_t record_bytes) {
-  const int64_t change = static_cast<int64_t>(record_bytes + kReplyEstimate) * (waits ? 1 : -1);
-  parked_bytes_ += change;
-  environment_.budget->ChangeParked(change);
-  if (!waits && !Full()) room_.cancel();
-}
-
 // A record that has begun must become complete in time.
 void Connection::NoteRecordBegin() {
   if (!assembler_.in_record()) {
@@ -337,7 +309,9 @@ void Connection::NoteRecordBegin() {
 // False: the stream makes no sense.
 bool Connection::TakeRecord(Buffer record) {
   record_began_ms_ = 0;
-  return IsReply(record.view()) ? TakeReply(record) : StartRequest(std::move(record));
+  const bool ok = IsReply(record.view()) ? TakeReply(record) : StartRequest(std::move(record));
+  ReleaseIncoming(0);
+  return ok;
 }
 
 // False: it is nothing that could be answered.
@@ -354,6 +328,8 @@ bool Connection::StartRequest(Buffer record) {
   seen_record_ = true;
   ++requests_;
   request_bytes_ += record.size();
+  reserved_bytes_ += ReservedFor(record.size());
+  ReleaseIncoming(ReservedFor(record.size()));
   Metrics().requests.Add(1);
 
   Program* const program = FindProgram(header.program);
@@ -396,6 +372,8 @@ Program* Connection::FindProgram(uint32_t number) const {
 
 awaitable<void> Connection::RunRequest(Program& program, uint32_t xid, Call call) {
   const size_t record_bytes = call.record_bytes;
+  ReplyReservation room(*this);
+  call.reply_room = &room;
   Results results;
   try {
     results = co_await program.Run(std::move(call));
@@ -411,7 +389,7 @@ awaitable<void> Connection::RunRequest(Program& program, uint32_t xid, Call call
   }
   static const BufferList kNoBody;
   const BufferList& body = results.body == nullptr ? kNoBody : *results.body;
-  Answer(EncodeAccepted(xid, results.status, program.version()), body, record_bytes);
+  Answer(EncodeAccepted(xid, results.status, program.version()), body, record_bytes, &room);
 }
 
 std::string Connection::WithRecordMark(const std::string& header, size_t body_bytes) {
@@ -423,7 +401,8 @@ std::string Connection::WithRecordMark(const std::string& header, size_t body_by
   return bytes;
 }
 
-void Connection::Answer(const std::string& header, const BufferList& body, size_t record_bytes) {
+void Connection::Answer(const std::string& header, const BufferList& body, size_t record_bytes,
+                        ReplyReservation* room) {
   if (closed_) return EndRequest(record_bytes);
   const size_t body_bytes = TotalBytes(body);
   std::string start = WithRecordMark(header, body_bytes);
@@ -442,6 +421,7 @@ void Connection::Answer(const std::string& header, const BufferList& body, size_
     *piece = piece->Slice(skipped, piece->size());
     sent -= skipped;
   }
+  if (room != nullptr) reply.reserved_bytes = room->PassOn(TotalBytes(reply.pieces));
   Send(std::move(reply));
 }
 
@@ -461,11 +441,12 @@ size_t Connection::TryWrite(const std::string& start, const BufferList& body) {
 void Connection::Send(Reply reply) {
   reply.bytes = TotalBytes(reply.pieces);
   reply_bytes_ += reply.bytes;
+  reserved_bytes_ += reply.reserved_bytes;
   replies_.push_back(std::move(reply));
   Charge();
   if (reply_bytes_ > environment_.limits.max_reply_bytes) {
     Metrics().timed_out.Add();
-    return Close();
+    return CutOff();
   }
   if (writing_) return;
   writing_ = true;
@@ -497,8 +478,8 @@ void Connection::Write() {
 
 void Connection::Written(const boost::system::error_code& error, size_t bytes) {
   Metrics().sent.Add(bytes);
-  for (const Reply& reply : sending_) Forget(reply);
-  sending_.clear();
+  for (; !sending_.empty(); sending_.pop_front()) Forget(sending_.front());
+  Charge();
   if (closed_) return;
   if (error) return Close();
   writing_ = !replies_.empty();
@@ -509,28 +490,19 @@ void Connection::Written(const boost::system::error_code& error, size_t bytes) {
 // It is sent, or never will be.
 void Connection::Forget(const Reply& reply) {
   reply_bytes_ -= reply.bytes;
+  reserved_bytes_ -= reply.reserved_bytes;
+  environment_.budget->large_replies().GiveBack(replies_held_, reply.reserved_bytes);
   if (!reply.is_call) EndRequest(reply.record_bytes);
 }
 
 void Connection::EndRequest(size_t record_bytes) {
   --requests_;
   request_bytes_ -= record_bytes;
+  reserved_bytes_ -= ReservedFor(record_bytes);
+  environment_.budget->large_records().GiveBack(records_held_, ReservedFor(record_bytes));
   Metrics().requests.Add(-1);
   Charge();
   if (!Full()) room_.cancel();
-}
-
-bool Connection::Full() const {
-  if (parked_bytes_ > 0 && environment_.budget->HasParkedEnough(state_->CrowdsWaiters()))
-    return true;
-  return requests_ >= environment_.limits.max_requests ||
-         request_bytes_ >= environment_.limits.max_request_bytes;
-}
-
-awaitable<void> Connection::WaitForRoom() {
-  room_.expires_at(boost::asio::steady_timer::time_point::max());
-  co_await room_.async_wait(kUseTuple);
-  if (record_began_ms_ != 0) record_began_ms_ = environment_.now_ms();  // the wait was our doing
 }
 
 void Connection::Drain() {
@@ -538,6 +510,7 @@ void Connection::Drain() {
   if (upgrading_) return;  // Upgrade closes it after the handshake
   if (state_ != nullptr) state_->End();
   EndCallbacks();
+  environment_.budget->large_records().Dismiss(records_held_);
   room_.cancel();
   boost::system::error_code ignored;  // wakes the reader; fails only if the peer is gone
   socket_.shutdown(boost::asio::ip::tcp::socket::shutdown_receive, ignored);
@@ -553,7 +526,10 @@ void Connection::Close() {
   draining_ = true;
   if (state_ != nullptr) state_->End();
   EndCallbacks();
-  for (const Reply& reply : std::exchange(replies_, {})) Forget(reply);
+  environment_.budget->large_records().Dismiss(records_held_);
+  environment_.budget->large_replies().Dismiss(replies_held_);
+  for (; !replies_.empty(); replies_.pop_front()) Forget(replies_.front());
+  Charge();
   room_.cancel();
   if (tls_ != nullptr) tls_->Finish();
   boost::system::error_code ignored;  // there is nothing else that could be done with it
@@ -574,15 +550,12 @@ void Connection::CheckTimeouts() {
       quiet_ms > (seen_record_ ? limits.idle_timeout_ms : limits.first_record_timeout_ms);
   const bool half_record = !Full() && !held_up_ && record_began_ms_ != 0 &&
                            now - record_began_ms_ > limits.record_timeout_ms;
-  // Others wait for the memory that this one holds and does nothing with.
-  const bool in_the_way = assembler_.in_large_record() && environment_.budget->Spent() && !Full() &&
-                          now - received_ms_ > kScarceMs;
   const bool not_taken = writing_ && now - write_began_ms_ > limits.write_timeout_ms;
   const int64_t handshake_ms = upgrading_ ? limits.upgrade_timeout_ms : limits.handshake_timeout_ms;
   const bool half_handshake = handshake_began_ms_ != 0 && now - handshake_began_ms_ > handshake_ms;
-  if (!idle && !half_record && !in_the_way && !not_taken && !half_handshake) return;
+  if (!idle && !half_record && !not_taken && !half_handshake && !IsInTheWay(now)) return;
   Metrics().timed_out.Add();
-  Close();
+  CutOff();
 }
 
 }  // namespace openefs::rpc

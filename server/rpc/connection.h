@@ -19,6 +19,7 @@
 #include "common/buffer.h"
 #include "common/ip_range.h"
 #include "common/log_gate.h"
+#include "common/shared_bytes.h"
 #include "server/rpc/byte_budget.h"
 #include "server/rpc/callback_routes.h"
 #include "server/rpc/program.h"
@@ -114,6 +115,29 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
     uint32_t xid = 0;
     size_t record_bytes = 0;
   };
+  // Of one request. What it has not passed on to its reply goes back when it ends.
+  class ReplyReservation final : public ReplyRoom {
+   public:
+    explicit ReplyReservation(Connection& connection) : connection_(connection) {}
+    ~ReplyReservation() override;
+    ReplyReservation(const ReplyReservation&) = delete;
+    ReplyReservation& operator=(const ReplyReservation&) = delete;
+
+    bool TryReserve(size_t bytes) override;
+    boost::asio::awaitable<bool> Reserve(size_t bytes) override;
+    // Returns how much of a reply of that size is covered. The caller gives it back.
+    size_t PassOn(size_t reply_bytes);
+
+   private:
+    Connection& connection_;
+    size_t bytes_ = 0;
+  };
+
+  // Larger records are reserved. A WRITE of 16 KiB is small.
+  static constexpr size_t kSmallRecordBytes = 20 << 10;
+  static size_t ReservedFor(size_t record_bytes) {
+    return record_bytes > kSmallRecordBytes ? record_bytes : 0;
+  }
 
   boost::asio::awaitable<void> Begin();
   boost::asio::awaitable<absl::Status> ReadProxyHeader();
@@ -136,7 +160,8 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
   void EndCallbacks();
   void DropSlowCallbacks(int64_t now_ms);
   boost::asio::awaitable<void> RunRequest(Program& program, uint32_t xid, Call call);
-  void Answer(const std::string& header, const BufferList& body, size_t record_bytes);
+  void Answer(const std::string& header, const BufferList& body, size_t record_bytes,
+              ReplyReservation* room = nullptr);
   static std::string WithRecordMark(const std::string& header, size_t body_bytes);
   size_t TryWrite(const std::string& start, const BufferList& body);
   void EndRequest(size_t record_bytes);
@@ -145,6 +170,13 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
   boost::asio::awaitable<void> WaitForBudget();
   void OnPark(bool waits, size_t record_bytes);
   void Charge();
+  uint64_t Tenant() const;
+  bool IsOverBudget() const;
+  boost::asio::awaitable<void> WaitUntilReadable();
+  boost::asio::awaitable<void> ReserveRecord();
+  void ReleaseIncoming(size_t kept_bytes);
+  bool IsInTheWay(int64_t now_ms);
+  void CutOff();
   void Write();
   void Written(const boost::system::error_code& error, size_t bytes);
   void CloseIfDrained();
@@ -152,8 +184,9 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
   struct Reply {
     BufferList pieces;
     size_t bytes = 0;
-    size_t record_bytes = 0;  // of its request
-    bool is_call = false;     // no reply, but a call of ours
+    size_t record_bytes = 0;    // of its request
+    bool is_call = false;       // no reply, but a call of ours
+    size_t reserved_bytes = 0;  // of `bytes`
   };
   void Send(Reply reply);
   void Forget(const Reply& reply);
@@ -175,6 +208,10 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
   bool held_up_ = false;                                 // waits for the server's budget
   int64_t charged_bytes_ = 0;                            // to the server's budget
   int64_t parked_bytes_ = 0;  // of them: for requests that wait for their turn
+  SharedBytes::Holder records_held_;
+  SharedBytes::Holder replies_held_;
+  size_t incoming_bytes_ = 0;  // reserved for the record that is being received
+  size_t reserved_bytes_ = 0;  // of request_bytes_ and reply_bytes_, and therefore not charged
   RecordAssembler assembler_;
 
   bool drained_socket_ = false;

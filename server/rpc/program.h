@@ -75,9 +75,24 @@ class ConnectionState {
   // False: its requests that wait are not what makes their room scarce, so it is read on.
   virtual bool CrowdsWaiters() const { return true; }
 
+  // Connections with the same number share a part of the server's memory (common/shared_bytes.h).
+  virtual uint64_t Tenant() const { return 0; }
+
   // Connections with the same name belong to one client, and may answer each other's callbacks.
   // Empty: this one answers only its own.
   virtual std::string ClientName() const { return ""; }
+};
+
+// Memory for the reply to one request. A program reserves it before it makes a reply of more than
+// kSmallReplyBytes, and the connection gives it back. On the connection's thread.
+class ReplyRoom {
+ public:
+  static constexpr size_t kSmallReplyBytes = 20 << 10;  // a READ of 16 KiB is small
+
+  virtual ~ReplyRoom() = default;
+  virtual bool TryReserve(size_t bytes) = 0;
+  // Waits for room. False: the connection has closed.
+  virtual boost::asio::awaitable<bool> Reserve(size_t bytes) = 0;
 };
 
 struct Call {
@@ -89,6 +104,7 @@ struct Call {
   size_t record_bytes = 0;                // of the whole message
   uint32_t xid = 0;
   std::weak_ptr<CallbackPath> client = {};
+  ReplyRoom* reply_room = nullptr;  // valid until Program::Run ends
 };
 
 struct Results {

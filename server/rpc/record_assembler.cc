@@ -55,12 +55,32 @@ std::optional<Buffer> RecordAssembler::Next() {
       if (!FillFragment()) return std::nullopt;
       if (last_fragment_) return TakeRecord();
     }
-    if (unread() < kMarkBytes || !BeginFragment()) return std::nullopt;
+    if (unread() < kMarkBytes || AwaitsAllowance() || !BeginFragment()) return std::nullopt;
     const bool whole_in_chunk = last_fragment_ && record_ == nullptr;
     if (whole_in_chunk && fragment_bytes_ <= unread()) return TakeFromChunk(fragment_bytes_);
     Reserve(record_bytes_ + fragment_bytes_);
   }
   return std::nullopt;
+}
+
+void RecordAssembler::Allow() {
+  wanted_bytes_ = 0;
+  allowed_ = true;
+}
+
+void RecordAssembler::Fail() {
+  failed_ = true;
+  record_ = nullptr;
+  record_bytes_ = fragment_bytes_ = wanted_bytes_ = 0;
+}
+
+// Only the last fragment tells the record's size. One that is too large fails in BeginFragment.
+bool RecordAssembler::AwaitsAllowance() {
+  const uint32_t mark = LoadMark(chunk_.get() + chunk_begin_);
+  const size_t bytes = record_bytes_ + (mark & ~kLastFragmentBit);
+  if (allowed_ || bytes <= small_bytes_ || bytes > max_record_bytes_) return false;
+  wanted_bytes_ = (mark & kLastFragmentBit) != 0 ? bytes : max_record_bytes_;
+  return true;
 }
 
 bool RecordAssembler::BeginFragment() {
@@ -108,6 +128,7 @@ Buffer RecordAssembler::TakeFromChunk(size_t bytes) {
 Buffer RecordAssembler::TakeRecord() {
   const size_t bytes = std::exchange(record_bytes_, 0);
   fragments_ = 0;
+  allowed_ = false;
   return std::move(*std::exchange(record_, nullptr)).Freeze().Slice(0, bytes);
 }
 

@@ -23,8 +23,10 @@ class RecordAssembler {
   // A flood of tiny ones is an attack on the processor.
   static constexpr uint32_t kMaxFragments = 1'024;
 
-  // Records of more than `max_record_bytes` fail.
-  explicit RecordAssembler(uint32_t max_record_bytes) : max_record_bytes_(max_record_bytes) {}
+  // Records of more than `max_record_bytes` fail. Those of more than `small_bytes`, which is at
+  // least kChunkBytes, get their buffer only after Allow.
+  explicit RecordAssembler(uint32_t max_record_bytes, size_t small_bytes = SIZE_MAX)
+      : max_record_bytes_(max_record_bytes), small_bytes_(small_bytes) {}
 
   // Where the next bytes go; never empty.
   std::span<char> Space();
@@ -34,8 +36,12 @@ class RecordAssembler {
   // The next whole record, if there is one. Call until there is none before asking for Space.
   std::optional<Buffer> Next();
 
-  // What was found in the stream is nothing to go on from.
-  void Fail() { failed_ = true; }
+  // Not 0: the next record may take so many bytes. Call Allow and Next before asking for Space.
+  size_t wanted_bytes() const { return wanted_bytes_; }
+  void Allow();
+
+  // What was found in the stream is nothing to go on from. Frees the record that has begun.
+  void Fail();
 
   // The stream makes no sense any more: an empty or too large record, too many fragments.
   bool failed() const { return failed_; }
@@ -53,6 +59,7 @@ class RecordAssembler {
 
  private:
   size_t unread() const { return chunk_end_ - chunk_begin_; }
+  bool AwaitsAllowance();
   bool BeginFragment();
   bool FillFragment();
   void Reserve(size_t bytes);
@@ -60,6 +67,9 @@ class RecordAssembler {
   Buffer TakeRecord();
 
   const uint32_t max_record_bytes_;
+  const size_t small_bytes_;
+  size_t wanted_bytes_ = 0;
+  bool allowed_ = false;  // the current record
 
   // [chunk_begin_, chunk_end_) of the chunk is received, but in no record yet.
   std::shared_ptr<char[]> chunk_;

@@ -67,6 +67,14 @@ void SetCongestionControl(tcp::acceptor& acceptor, const std::string& name) {
       {{"name", name}, {"error", std::strerror(errno)}});
 }
 
+// The kernel would otherwise take megabytes of replies for each client that does not read. Bytes
+// that are sent and not acknowledged do not count, so a long link stays full.
+void LimitUnsentBytes(tcp::acceptor& acceptor) {
+  constexpr int kUnsentBytes = 128 << 10;
+  (void)::setsockopt(acceptor.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kUnsentBytes,
+                     sizeof kUnsentBytes);
+}
+
 }  // namespace
 
 struct TcpServer::Impl : std::enable_shared_from_this<TcpServer::Impl> {
@@ -171,6 +179,7 @@ boost::system::error_code TcpServer::Impl::Open(Listener& listener) const {
   acceptor.open(listener.endpoint.protocol(), error);
   if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
   if (!error) SetCongestionControl(acceptor, options.congestion_control);
+  if (!error) LimitUnsentBytes(acceptor);
   if (!error && options.await_addresses && !listener.stays) {
     constexpr int kYes = 1;  // where that cannot be had, bind says why
     (void)::setsockopt(acceptor.native_handle(), IPPROTO_IP, IP_FREEBIND, &kYes, sizeof kYes);

@@ -28,8 +28,8 @@ struct ServerOptions {
   std::optional<uint16_t> tunnel_port;
   bool tunnel_only = false;  // nothing listens at `port`
   ConnectionLimits limits;
-  // Of all connections together: requests, replies, records that are being received. Beyond it
-  // nothing more is read until some of it is done.
+  // Of all connections together, for each of large records, large replies and small requests
+  // (byte_budget.h). Beyond it requests wait.
   size_t max_held_bytes = size_t{256} << 20;
   // TCP congestion control of every connection, as the kernel names it; kSystemCongestionControl:
   // what the system uses. One that the kernel does not have is logged, and the system's used.

@@ -102,6 +102,16 @@ boost::asio::awaitable<bool> Ticket::Wait(std::function<void()> still_waits) {
   co_return began_;
 }
 
+boost::asio::awaitable<bool> Ticket::WaitForReplyRoom(rpc::ReplyRoom& room, size_t bytes) {
+  const int64_t since_ns = clock_.MonotonicNs();
+  has_queued_ = true;
+  connection_.Park(true, record_bytes_);
+  const bool has_room = co_await room.Reserve(bytes);
+  connection_.Park(false, record_bytes_);
+  outcome_.waited_ns += clock_.MonotonicNs() - since_ns;
+  co_return has_room;
+}
+
 Slot::Slot(Ticket* ticket, Resource resource, uint64_t bytes) : ticket_(ticket) {
   if (ticket_ == nullptr) return;
   call_ = {std::move(resource), ticket_->requester_, bytes};

@@ -60,6 +60,9 @@ class Ticket {
   // False: the connection has ended. `still_waits`: as Waiter's.
   boost::asio::awaitable<bool> Wait(std::function<void()> still_waits);
 
+  // As ReplyRoom::Reserve. The request counts as waiting meanwhile.
+  boost::asio::awaitable<bool> WaitForReplyRoom(rpc::ReplyRoom& room, size_t bytes);
+
   // For a request that has run without its turn. Its reply waits for the turn. If the
   // connection ends first, the client owes the turn.
   boost::asio::awaitable<void> WaitAfterwards();

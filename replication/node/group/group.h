@@ -61,6 +61,11 @@ class Group {
   using KeepVolatile = std::function<void(const raft::VolatileLog&)>;
   void SetKeepVolatile(KeepVolatile keep) { keep_volatile_ = std::move(keep); }
 
+  // As Raft's.
+  void SetMemoryLimits(size_t cache_bytes, size_t max_unapplied_bytes) {
+    core_.SetMemoryLimits(cache_bytes, max_unapplied_bytes);
+  }
+
   // Begins to apply. A lone voter need not wait for an election.
   void Start(WorkerPool* appliers);
   // In place of Start, for the simulator: no thread is made; ApplyQueued does the applier's work

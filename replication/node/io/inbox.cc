@@ -7,7 +7,7 @@ namespace {
 
 // A loop that is this far behind gains nothing from more: Raft sends again what is lost.
 constexpr size_t kMaxMessages = 16384;
-constexpr size_t kMaxMessageBytes = size_t{256} << 20;
+constexpr size_t kMaxMessageBytes = size_t{96} << 20;
 
 // Each peer has one under way.
 constexpr size_t kMaxHellos = 64;

@@ -16,6 +16,19 @@ namespace {
 // the busiest group needs keeps the others going; very many only take turns.
 int AppliersFor(unsigned cores) { return static_cast<int>(std::clamp(cores, 2U, 8U)); }
 
+// Of all groups together: applied entries that stay in memory, and entries that wait to be applied.
+constexpr size_t kAllCachedBytes = size_t{48} << 20;
+constexpr size_t kAllUnappliedBytes = size_t{128} << 20;
+constexpr size_t kLeastCachedBytes = size_t{256} << 10;
+constexpr size_t kLeastUnappliedBytes = size_t{4} << 20;  // a few of the largest messages
+
+void DivideMemory(const std::map<GroupId, std::unique_ptr<Group>>& groups) {
+  const size_t cached = std::clamp(kAllCachedBytes / groups.size(), kLeastCachedBytes,
+                                   raft::RaftOptions().cache_bytes);
+  const size_t unapplied = std::max(kAllUnappliedBytes / groups.size(), kLeastUnappliedBytes);
+  for (const auto& [id, group] : groups) group->SetMemoryLimits(cached, unapplied);
+}
+
 }  // namespace
 
 NodeGroups::NodeGroups(const ReplicaNodeOptions& options, const Machines& machines, LogStore* store,
@@ -86,6 +99,7 @@ absl::Status NodeGroups::Open(GroupId id) {
   group->SetKeepVolatile([memory](const raft::VolatileLog& log) { memory->Keep(log); });
   group->Start(&appliers_);
   groups_[id] = std::move(group);
+  DivideMemory(groups_);
   awake_.insert(id);
   return absl::OkStatus();
 }
