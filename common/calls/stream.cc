@@ -13,6 +13,12 @@ namespace {
 
 absl::Status HasEnded() { return absl::UnavailableError("the peer's connection has ended"); }
 
+// While the streams of the process have more than the first to send, one that has more than the
+// second takes no further request. Many slow peers would otherwise hold kMaxBytesInFlight each.
+constexpr size_t kMaxUnsentOfAllStreams = size_t{128} << 20;
+constexpr size_t kLeastUnsentOfStream = size_t{2} << 20;
+std::atomic<size_t> unsent_of_all_streams{0};
+
 uint64_t NextStreamId() {
   static std::atomic<uint64_t> last{0};
   return ++last;
@@ -64,6 +70,8 @@ Stream::Stream(std::weak_ptr<StreamOwner> owner, std::shared_ptr<const OriginHan
       excess_(excess),
       id_(NextStreamId()),
       rights_(std::move(rights)) {}
+
+Stream::~Stream() { unsent_of_all_streams -= counted_bytes_; }
 
 std::shared_ptr<Caller> Stream::Back() {
   return std::make_shared<BackCaller>(weak_from_this(), calls_);
@@ -166,7 +174,12 @@ bool Stream::TakeStep(bool at_once) {
       batch = unsent_.TakeBatch();
     }
     drained = draining_ && !closed_ && !writing_ && !serving_ && owed_calls_ == 0;
-    const bool may_read = excess_ == Excess::kRefused || !OwesTooMuch(0);
+    if (unsent_.bytes() != counted_bytes_) {
+      unsent_of_all_streams += unsent_.bytes() - std::exchange(counted_bytes_, unsent_.bytes());
+    }
+    const bool is_backed_up =
+        counted_bytes_ > kLeastUnsentOfStream && unsent_of_all_streams > kMaxUnsentOfAllStreams;
+    const bool may_read = excess_ == Excess::kRefused || !(OwesTooMuch(0) || is_backed_up);
     if (!closed_ && !drained && !reading_ && !serving_ && may_read) {
       reading_ = true;
       port->Read(&read_);

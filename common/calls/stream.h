@@ -47,6 +47,7 @@ class Stream final : public Origin,
   // `calls` are those that this end makes; `handlers` answer the peer's, whose rights are `rights`.
   Stream(std::weak_ptr<StreamOwner> owner, std::shared_ptr<const OriginHandlers> handlers,
          std::shared_ptr<PendingCalls> calls, Excess excess, PeerRights rights);
+  ~Stream() override;
 
   // Begins to read; `port` is valid until OnEnded. What is sent waits for OnUp.
   void Begin(Port* port);
@@ -108,8 +109,9 @@ class Stream final : public Origin,
   Mutex mu_;
   Port* port_ ABSL_GUARDED_BY(mu_) = nullptr;  // null before Begin and after OnEnded
   FrameQueue unsent_ ABSL_GUARDED_BY(mu_);
-  size_t owed_calls_ ABSL_GUARDED_BY(mu_) = 0;  // requests of the peer whose reply is to come
-  size_t owed_bytes_ ABSL_GUARDED_BY(mu_) = 0;  // of these requests
+  size_t counted_bytes_ ABSL_GUARDED_BY(mu_) = 0;  // of `unsent_`, in the sum of all streams
+  size_t owed_calls_ ABSL_GUARDED_BY(mu_) = 0;     // requests of the peer whose reply is to come
+  size_t owed_bytes_ ABSL_GUARDED_BY(mu_) = 0;     // of these requests
   bool up_ ABSL_GUARDED_BY(mu_) = false;
   bool reading_ ABSL_GUARDED_BY(mu_) = false;
   bool writing_ ABSL_GUARDED_BY(mu_) = false;

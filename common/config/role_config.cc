@@ -422,7 +422,7 @@ absl::StatusOr<RoleConfig> Parse(Role role, const std::string& text) {
 
 uint64_t DefaultFsckMemoryBytes() {
   constexpr uint64_t kUsualBytes = uint64_t{256} << 20;  // sorts 10^9 rows with one merge
-  constexpr uint64_t kDivisor = 16;
+  constexpr uint64_t kDivisor = 8;
   return FitToMemoryLimit(kUsualBytes, kDivisor);
 }
 

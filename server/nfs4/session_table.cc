@@ -160,7 +160,7 @@ void Session::End(SlotRun run, SlotEnd end) {
 }
 
 void Session::Keep(Slot& slot, ReplyBody reply) {
-  const size_t bytes = TotalBytes(*reply);
+  const size_t bytes = TotalBytes(*reply) + kKeptReplyOverheadBytes;
   if (kept_bytes_->fetch_add(bytes) + bytes > kMaxKeptReplyBytes) {
     kept_bytes_->fetch_sub(bytes);
     return;

@@ -37,6 +37,8 @@ using Joiner = absl::AnyInvocable<void(ReplyBody)>;
 inline constexpr size_t kMaxJoiners = 8;
 // Kept replies of all sessions together; beyond it a retry runs again (which is always right).
 inline constexpr size_t kMaxKeptReplyBytes = size_t{64} << 20;
+// What a kept reply takes beside its bytes: the unused end of its buffer, and three allocations.
+inline constexpr size_t kKeptReplyOverheadBytes = 448;
 // Sessions held; one beyond is served, but not remembered between its requests.
 inline constexpr size_t kMaxCachedSessions = 100'000;
 

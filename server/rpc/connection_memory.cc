@@ -123,10 +123,9 @@ awaitable<void> Connection::WaitForBudget() {
 void Connection::Charge() {
   const size_t answered = replies_.size() + sending_.size();
   const size_t running = requests_ - std::min(requests_, answered);
-  const auto held = static_cast<int64_t>((incoming_bytes_ == 0 ? assembler_.held_bytes() : 0) +
-                                         request_bytes_ + reply_bytes_ - reserved_bytes_ +
-                                         running * kRunningRequestBytes +
-                                         answered * kQueuedReplyBytes);
+  const auto held = static_cast<int64_t>(
+      (incoming_bytes_ == 0 ? assembler_.held_bytes() : 0) + request_bytes_ + reply_bytes_ -
+      reserved_bytes_ + running * kRunningRequestBytes + answered * kQueuedReplyBytes);
   if (held != charged_bytes_) {
     environment_.budget->Change(held - std::exchange(charged_bytes_, held));
   }

@@ -366,6 +366,11 @@ void Engine::Hold(Connection& connection, size_t bytes) {
     cut_off_.Add();
     LineOf(State::kReceiving).front()->Close();
   }
+  Line& sending = LineOf(State::kSending);
+  while (held_bytes_ > 2 * options_.limits.max_held_bytes && sending.size() > 1) {
+    cut_off_.Add();
+    sending.front()->Close();
+  }
 }
 
 void Engine::Forget(Connection& connection) {

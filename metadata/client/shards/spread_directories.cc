@@ -1,6 +1,7 @@
 #include "metadata/client/shards/spread_directories.h"
 
 #include <algorithm>
+#include <atomic>
 
 #include "common/crc32c.h"
 #include "common/shards.h"
@@ -12,11 +13,16 @@ namespace openefs::metadata {
 namespace {
 
 // A shortcut takes four bytes for each old name and some eighty for each slot: 200 KiB as a rule,
-// and 9 MiB at most.
+// and 9 MiB at most. All shortcuts of the process together keep no more than four of the largest.
 constexpr size_t kMostDirectories = 64;
 constexpr size_t kMostOldNames = 1 << 20;
 constexpr size_t kMostSlots = 1 << 16;
+constexpr size_t kMostOldNamesOfAll = 4 * kMostOldNames;
+constexpr size_t kMostSlotsOfAll = 4 * kMostSlots;
 constexpr uint32_t kNamesInPage = 4'096;
+
+std::atomic<size_t> old_names_of_all{0};
+std::atomic<size_t> slots_of_all{0};
 
 // OUT_OF_RANGE: there are too many.
 Task<absl::StatusOr<std::vector<uint32_t>>> ListOldNames(ShardClient& client,
@@ -73,6 +79,16 @@ Task<absl::StatusOr<pb::Attributes>> SumParts(ShardClient& client, pb::FileRef d
 
 }  // namespace
 
+Shortcut::Shortcut(std::vector<uint32_t> old_names, uint64_t epoch)
+    : old_names_(std::move(old_names)), epoch_(epoch) {
+  old_names_of_all += old_names_.size();
+}
+
+Shortcut::~Shortcut() {
+  old_names_of_all -= old_names_.size();
+  slots_of_all -= passed_.size();
+}
+
 bool Shortcut::Allows(const std::string& name, const pb::SlotRef* slot) const {
   if (std::ranges::binary_search(old_names_, Crc32c(name))) return false;
   if (slot == nullptr) return true;
@@ -83,8 +99,12 @@ bool Shortcut::Allows(const std::string& name, const pb::SlotRef* slot) const {
 
 void Shortcut::Permit(const pb::SlotRef& slot) {
   MutexLock lock(mu_);
-  if (passed_.size() == kMostSlots) passed_.clear();
-  passed_[{slot.session_id(), slot.slot()}] = slot.sequence_id();
+  const bool has_fair_share = passed_.size() >= kMostSlotsOfAll / kMostDirectories;
+  if (passed_.size() == kMostSlots || (has_fair_share && slots_of_all >= kMostSlotsOfAll)) {
+    slots_of_all -= std::exchange(passed_, {}).size();
+  }
+  const auto key = std::pair(slot.session_id(), slot.slot());
+  if (passed_.insert_or_assign(key, slot.sequence_id()).second) ++slots_of_all;
 }
 
 void SpreadDirectories::Spread(const pb::FileRef& directory) {
@@ -128,6 +148,9 @@ void SpreadDirectories::Keep(const Key& key, uint64_t epoch,
   const auto known = known_.find(key);
   if (known == known_.end() || absl::IsOutOfRange(old_names.status())) return;
   if (!old_names.ok()) return (void)known_.erase(known);  // further detours try it again
+  if (old_names_of_all + old_names->size() > kMostOldNamesOfAll) {
+    std::erase_if(known_, [&key](const auto& other) { return other.first != key; });
+  }
   known->second.shortcut = std::make_shared<Shortcut>(*std::move(old_names), epoch);
 }
 

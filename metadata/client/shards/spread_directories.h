@@ -24,8 +24,8 @@ class ShardClient;
 class Shortcut {
  public:
   // Sorted hashes of the names that the directory itself had at some time after it was spread.
-  Shortcut(std::vector<uint32_t> old_names, uint64_t epoch)
-      : old_names_(std::move(old_names)), epoch_(epoch) {}
+  Shortcut(std::vector<uint32_t> old_names, uint64_t epoch);
+  ~Shortcut();
 
   // As in a Crossing. In a later one shards send the request back to the directory.
   uint64_t epoch() const { return epoch_; }

@@ -212,7 +212,7 @@ TEST_CASE("kept replies are bounded in all") {
   auto kept = std::make_shared<std::atomic<size_t>>(0);
   {
     Session session(std::string(16, 's'), AnyExport(), 7, Channel(2), true, kept);
-    const auto big = Body(std::string(kMaxKeptReplyBytes - 10, 'x'));
+    const auto big = Body(std::string(kMaxKeptReplyBytes - 2 * kKeptReplyOverheadBytes - 10, 'x'));
     const auto run = [&](uint32_t slot, uint32_t sequence_id, const ReplyBody& reply) {
       const SlotVerdict verdict = session.Begin({slot, sequence_id, 5, kHere});
       REQUIRE(verdict.kind == Kind::kExecute);
@@ -220,11 +220,11 @@ TEST_CASE("kept replies are bounded in all") {
     };
     run(0, 1, big);
     run(1, 1, Body("0123456789-"));  // does not fit
-    CHECK(kept->load() == kMaxKeptReplyBytes - 10);
+    CHECK(kept->load() == kMaxKeptReplyBytes - kKeptReplyOverheadBytes - 10);
     run(1, 1, Body("small"));
     CHECK(session.Begin({1, 1, 5, kHere}).kind == Kind::kReplay);
     run(0, 2, Body("x"));  // gives the big one back
-    CHECK(kept->load() == 6);
+    CHECK(kept->load() == 6 + 2 * kKeptReplyOverheadBytes);
   }
   CHECK(kept->load() == 0);
 }
