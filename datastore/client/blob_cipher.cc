@@ -7,17 +7,19 @@
 
 namespace openefs::datastore {
 
-BufferList ApplyKey(const std::string& key, const BlobId& id, uint32_t offset,
-                    const BufferList& bytes) {
+BufferList ApplyKey(const std::string& key, const BlobId& id, uint32_t offset, BufferList bytes) {
   const StreamCipher cipher(key, absl::StrCat("blob ", id.high, " ", id.low));
-  BufferList applied;
-  for (const Buffer& piece : bytes) {
-    MutableBuffer out(piece.size());
-    cipher.Apply(offset, piece.view(), out.data());
+  for (Buffer& piece : bytes) {
+    if (char* const in_place = piece.MutableIfUnshared()) {
+      cipher.Apply(offset, piece.view(), in_place);
+    } else {
+      MutableBuffer out(piece.size());
+      cipher.Apply(offset, piece.view(), out.data());
+      piece = std::move(out).Freeze();
+    }
     offset += static_cast<uint32_t>(piece.size());
-    applied.push_back(std::move(out).Freeze());
   }
-  return applied;
+  return bytes;
 }
 
 }  // namespace openefs::datastore

@@ -10,8 +10,7 @@
 namespace openefs::datastore {
 
 // Encrypts or decrypts what a blob holds from `offset` on. An id is never used again, so no two
-// blobs have the same key stream.
-BufferList ApplyKey(const std::string& key, const BlobId& id, uint32_t offset,
-                    const BufferList& bytes);
+// blobs have the same key stream. A piece that nobody else refers to is changed in place.
+BufferList ApplyKey(const std::string& key, const BlobId& id, uint32_t offset, BufferList bytes);
 
 }  // namespace openefs::datastore

@@ -250,7 +250,8 @@ void StripedBlobClient::Read(BlobRange range,
                   started_ns = NowNs()](absl::StatusOr<BufferList> bytes) mutable {
     CountRead(started_ns, bytes.ok(), range.length);
     if (bytes.ok() && range.key != nullptr) {
-      bytes = ApplyKey((*range.key)[range.id.data_key()], range.id, range.offset, *bytes);
+      bytes =
+          ApplyKey((*range.key)[range.id.data_key()], range.id, range.offset, *std::move(bytes));
     }
     done(std::move(bytes));
   };

@@ -5,6 +5,7 @@
 #include "common/calls/channel.h"
 #include "common/crc32c.h"
 #include "datastore/client/data_node_client.h"
+#include "datastore/codes/stripe.h"
 
 namespace openefs::datastore {
 namespace {
@@ -62,19 +63,17 @@ calls::ReplyCallback Decoded(absl::AnyInvocable<void(absl::StatusOr<Response>)> 
 Buffer Whole(BufferList payload) {
   if (payload.empty()) return Buffer();
   if (payload.size() == 1) return std::move(payload.front());
-  std::string joined;
-  joined.reserve(TotalBytes(payload));
-  for (const Buffer& piece : payload) joined += piece.view();
-  return Buffer::FromString(std::move(joined));
+  return Joined(payload);
 }
 
 absl::StatusOr<Buffer> CheckedBytes(absl::StatusOr<Message> reply) {
   if (!reply.ok()) return reply.status();
   pb::GetFragmentResponse header;
-  if (!header.ParseFromString(reply->header) || Crc32c(reply->payload) != header.crc32c()) {
+  Buffer bytes = Whole(std::move(reply->payload));
+  if (!header.ParseFromString(reply->header) || Crc32c(bytes.view()) != header.crc32c()) {
     return absl::UnavailableError("fragment corrupted in transit");
   }
-  return Whole(std::move(reply->payload));
+  return bytes;
 }
 
 class RemoteDataNodeClient final : public DataNodeClient {

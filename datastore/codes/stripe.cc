@@ -89,17 +89,17 @@ class Targets {
   char* pointers_[kMaxFragments];
 };
 
-BufferList Joined(const BufferList& list) {
+}  // namespace
+
+Buffer Joined(const BufferList& list) {
   MutableBuffer whole(TotalBytes(list));
   char* out = whole.data();
   for (const Buffer& piece : list) {
     std::memcpy(out, piece.data(), piece.size());
     out += piece.size();
   }
-  return {std::move(whole).Freeze()};
+  return std::move(whole).Freeze();
 }
-
-}  // namespace
 
 BufferList SliceList(const BufferList& list, size_t offset, size_t length) {
   BufferList slice;
@@ -117,7 +117,7 @@ BufferList SliceList(const BufferList& list, size_t offset, size_t length) {
 }
 
 std::vector<BufferList> EncodeBlob(const CodeSpec& spec, const BufferList& bytes) {
-  if (bytes.size() > kMaxPieces) return EncodeBlob(spec, Joined(bytes));
+  if (bytes.size() > kMaxPieces) return EncodeBlob(spec, {Joined(bytes)});
   const size_t total = TotalBytes(bytes);
   OPENEFS_CHECK(total >= 1 && total <= kMaxBlobBytes);
   const Stripe stripe(spec, static_cast<uint32_t>(total));

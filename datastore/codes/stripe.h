@@ -39,6 +39,9 @@ struct Stripe {
   }
 };
 
+// A copy of the list in one piece.
+Buffer Joined(const BufferList& list);
+
 // [offset, offset + length) of a list, shared, not copied. What is beyond the end is left out.
 BufferList SliceList(const BufferList& list, size_t offset, size_t length);
 

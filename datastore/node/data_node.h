@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,14 @@ class DataNode {
                    absl::AnyInvocable<void(absl::Status)> done) = 0;
   virtual void Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
                    absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) = 0;
+  // The same for bytes that cross a network, with their CRC32C. It is joined from the checksums of
+  // the stored blocks, which saves a pass over the bytes. UNAVAILABLE: a put's bytes do not match.
+  virtual void PutWithCrc(FragmentId id, BufferList bytes, std::optional<uint32_t> crc32c,
+                          const Requester& requester,
+                          absl::AnyInvocable<void(absl::Status)> done) = 0;
+  using BytesAndCrc = absl::AnyInvocable<void(absl::StatusOr<Buffer>, uint32_t crc32c)>;
+  virtual void GetWithCrc(FragmentId id, uint32_t offset, uint32_t length,
+                          const Requester& requester, BytesAndCrc done) = 0;
   virtual void Delete(std::vector<FragmentId> ids, absl::AnyInvocable<void(absl::Status)> done) = 0;
   virtual void DeleteLeft(std::vector<FragmentId> ids, uint64_t membership,
                           absl::AnyInvocable<void(absl::Status)> done) = 0;

@@ -2,7 +2,6 @@
 
 #include <cstring>
 #include <memory>
-#include <new>
 #include <optional>
 #include <utility>
 
@@ -14,10 +13,6 @@ namespace {
 // A fragment moves once per compaction of its segment; to be overtaken twice by that between two
 // look-ups is not to be expected.
 constexpr int kMaxLookups = 3;
-
-// From here on a read past the page cache is cheaper than one that fills it: below it is mostly the
-// way to the disk, and what lies around it may be wanted as well.
-constexpr size_t kDirectBytes = size_t{128} << 10;
 
 // Reads all of [offset, offset + size) of the file; what is beyond its end reads as zeros, which
 // then do not match.
@@ -36,22 +31,18 @@ bool IsOnDiskOnly(File* file, uint64_t offset, size_t size) {
   return cached.has_value() && *cached < size / 2;
 }
 
-std::shared_ptr<char> AlignedMemory(size_t size) {
-  constexpr std::align_val_t kAlign{kDirectAlign};
-  return {static_cast<char*>(::operator new(size, kAlign)),
-          [](char* memory) { ::operator delete(memory, kAlign); }};
-}
-
 // UNIMPLEMENTED: not with this file.
 absl::StatusOr<Buffer> ReadPastCache(File* file, uint64_t offset, size_t size) {
   const uint64_t begin = offset / kDirectAlign * kDirectAlign;
   const uint64_t end = (offset + size + kDirectAlign - 1) / kDirectAlign * kDirectAlign;
   const size_t whole = end - begin;
-  const std::shared_ptr<char> memory = AlignedMemory(whole);
-  const absl::StatusOr<size_t> n = file->ReadDirect(begin, memory.get(), whole);
+  MutableBuffer memory(whole + kDirectAlign);
+  const size_t skipped = -reinterpret_cast<uintptr_t>(memory.data()) % kDirectAlign;
+  char* const aligned = memory.data() + skipped;
+  const absl::StatusOr<size_t> n = file->ReadDirect(begin, aligned, whole);
   if (!n.ok()) return n.status();
-  std::memset(memory.get() + *n, 0, whole - *n);
-  return Buffer(memory, memory.get() + (offset - begin), size);
+  std::memset(aligned + *n, 0, whole - *n);
+  return std::move(memory).Freeze().Slice(skipped + (offset - begin), size);
 }
 
 absl::StatusOr<Buffer> ReadBlocks(File* file, uint64_t at, size_t size, Index::Reach reach,

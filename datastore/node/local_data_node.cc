@@ -218,11 +218,19 @@ LocalDataNode::~LocalDataNode() {
 
 void LocalDataNode::Put(FragmentId id, BufferList bytes, const Requester& requester,
                         absl::AnyInvocable<void(absl::Status)> done) {
+  PutWithCrc(id, std::move(bytes), std::nullopt, requester, std::move(done));
+}
+
+void LocalDataNode::PutWithCrc(FragmentId id, BufferList bytes, std::optional<uint32_t> crc32c,
+                               const Requester& requester,
+                               absl::AnyInvocable<void(absl::Status)> done) {
   if (TotalBytes(bytes) > kMaxFragmentBytes) {
     return done(absl::InvalidArgumentError("fragment too large"));
   }
   BlockCrcs crcs = CrcsOf(bytes);
-  const uint64_t length = TotalBytes(bytes);
+  const auto length = static_cast<uint32_t>(TotalBytes(bytes));
+  if (crc32c.has_value() && *crc32c != CrcOfFragment(crcs, length))
+    return done(absl::UnavailableError("fragment corrupted in transit"));
   const int64_t started_ns = SystemClock::Get()->MonotonicNs();
   writer_->Submit(PutWork{id, std::move(bytes), std::move(crcs), requester},
                   [this, started_ns, length, done = std::move(done)](absl::Status status) mutable {
@@ -232,37 +240,45 @@ void LocalDataNode::Put(FragmentId id, BufferList bytes, const Requester& reques
                   });
 }
 
-// What is in the page cache is read at once, on the caller's thread: a copy and a checksum cost
-// less than waking another thread. The rest goes to threads that may wait for the disk.
 void LocalDataNode::Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
                         absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) {
+  GetWithCrc(id, offset, length, requester,
+             [done = std::move(done)](absl::StatusOr<Buffer> bytes, uint32_t) mutable {
+               done(std::move(bytes));
+             });
+}
+
+// What is in the page cache is read at once, on the caller's thread: a copy and a checksum cost
+// less than waking another thread. The rest goes to threads that may wait for the disk.
+void LocalDataNode::GetWithCrc(FragmentId id, uint32_t offset, uint32_t length,
+                               const Requester& requester, BytesAndCrc done) {
   const int64_t started_ns = SystemClock::Get()->MonotonicNs();
   std::optional<IndexEntry> found;
   absl::StatusOr<Buffer> cached =
       reader_->Read(id, offset, length, Index::Reach::kCacheOnly, &found);
-  if (!absl::IsUnavailable(cached.status())) {
-    CountGet(started_ns, cached);
-    return done(std::move(cached));
-  }
+  if (!absl::IsUnavailable(cached.status()))
+    return AnswerGet(started_ns, found, offset, std::move(cached), done);
   metrics_.uncached_reads.Add();
-  auto callback =
-      std::make_shared<absl::AnyInvocable<void(absl::StatusOr<Buffer>)>>(std::move(done));
+  auto callback = std::make_shared<BytesAndCrc>(std::move(done));
   WorkerPool::Job job = [this, id, offset, length, started_ns, callback,
                          queued_ns = options_.clock->MonotonicNs(),
                          found = std::move(found)](bool) mutable {
     if (options_.clock->MonotonicNs() - queued_ns > kLongestReadWaitNs)
-      return (*callback)(absl::AbortedError("data node busy: the read has waited too long"));
+      return (*callback)(absl::AbortedError("data node busy: the read has waited too long"), 0);
     absl::StatusOr<Buffer> bytes = reader_->Read(id, offset, length, Index::Reach::kDisk, &found);
-    CountGet(started_ns, bytes);
-    (*callback)(std::move(bytes));
+    AnswerGet(started_ns, found, offset, std::move(bytes), *callback);
   };
   if (!pool_->Submit(job, requester, length))
-    (*callback)(absl::AbortedError("data node busy: too many reads"));
+    (*callback)(absl::AbortedError("data node busy: too many reads"), 0);
 }
 
-void LocalDataNode::CountGet(int64_t started_ns, const absl::StatusOr<Buffer>& bytes) {
+void LocalDataNode::AnswerGet(int64_t started_ns, const std::optional<IndexEntry>& found,
+                              uint32_t offset, absl::StatusOr<Buffer> bytes, BytesAndCrc& done) {
   metrics_.get.ObserveNs(SystemClock::Get()->MonotonicNs() - started_ns);
-  if (bytes.ok()) metrics_.get_bytes.Add(bytes->size());
+  if (!bytes.ok()) return done(std::move(bytes), 0);
+  metrics_.get_bytes.Add(bytes->size());
+  const uint32_t crc32c = CrcOfRange(found->crcs, offset, bytes->view());
+  done(std::move(bytes), crc32c);
 }
 
 void LocalDataNode::Delete(std::vector<FragmentId> ids,

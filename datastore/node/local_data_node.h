@@ -52,6 +52,10 @@ class LocalDataNode final : public DataNode {
            absl::AnyInvocable<void(absl::Status)> done) override;
   void Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
            absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) override;
+  void PutWithCrc(FragmentId id, BufferList bytes, std::optional<uint32_t> crc32c,
+                  const Requester& requester, absl::AnyInvocable<void(absl::Status)> done) override;
+  void GetWithCrc(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
+                  BytesAndCrc done) override;
   void Delete(std::vector<FragmentId> ids, absl::AnyInvocable<void(absl::Status)> done) override;
   void DeleteLeft(std::vector<FragmentId> ids, uint64_t membership,
                   absl::AnyInvocable<void(absl::Status)> done) override;
@@ -75,7 +79,8 @@ class LocalDataNode final : public DataNode {
   absl::Status TakeCleanStop(uint64_t lost_records);
   void RecordCleanStop();
   void ReportSpace(pb::DataNodeStatus* status);
-  void CountGet(int64_t started_ns, const absl::StatusOr<Buffer>& bytes);
+  void AnswerGet(int64_t started_ns, const std::optional<IndexEntry>& found, uint32_t offset,
+                 absl::StatusOr<Buffer> bytes, BytesAndCrc& done);
   void OnFinding(const FragmentId& id, const Location& at, FragmentReader::Finding finding);
 
   // Constant once open. In the order in which they depend on each other.

@@ -71,6 +71,32 @@ class BlockCrcBuilder {
   uint32_t filled_ = 0;
 };
 
+// A CRC is a polynomial over GF(2), modulo Castagnoli's. Its top bit is the coefficient of x^0. The
+// CRC of two joined texts is that of the first, times x^(bits of the second), plus that of the
+// second.
+constexpr uint32_t kCastagnoli = 0x82F63B78;
+constexpr uint32_t kOne = 0x80000000;
+
+constexpr uint32_t Multiply(uint32_t a, uint32_t b) {
+  uint32_t product = 0;
+  for (; a != 0; a <<= 1) {
+    product ^= b * (a >> 31);
+    b = b >> 1 ^ kCastagnoli * (b & 1);
+  }
+  return product;
+}
+
+// x^(8 * bytes), by repeated squaring.
+constexpr uint32_t ShiftBy(uint32_t bytes) {
+  uint32_t power = kOne;
+  for (uint32_t square = kOne >> 8; bytes != 0; bytes >>= 1, square = Multiply(square, square)) {
+    if ((bytes & 1) != 0) power = Multiply(power, square);
+  }
+  return power;
+}
+
+constexpr uint32_t kBlockShift = ShiftBy(kBlockBytes);
+
 }  // namespace
 
 uint32_t RecordSeed(std::string_view store_id, uint64_t segment) {
@@ -101,6 +127,29 @@ BlockCrcs CrcsOf(const BufferList& bytes) {
   BlockCrcBuilder builder;
   for (const Buffer& piece : bytes) builder.Add(piece.view());
   return builder.Take();
+}
+
+uint32_t CrcOfFragment(const BlockCrcs& crcs, uint32_t length) {
+  OPENEFS_CHECK(crcs.size() == BlocksOf(length));
+  uint32_t crc = 0;
+  for (const uint32_t block : crcs) {
+    const uint32_t bytes = std::min(length, kBlockBytes);
+    if (crc != 0) crc = Multiply(crc, bytes == kBlockBytes ? kBlockShift : ShiftBy(bytes));
+    crc ^= block;
+    length -= bytes;
+  }
+  return crc;
+}
+
+uint32_t CrcOfRange(const BlockCrcs& crcs, uint32_t offset, std::string_view bytes) {
+  size_t block = BlocksOf(offset);
+  const std::string_view head = bytes.substr(0, block * kBlockBytes - offset);
+  uint32_t crc = Crc32c(head);
+  for (bytes.remove_prefix(head.size()); bytes.size() >= kBlockBytes;
+       bytes.remove_prefix(kBlockBytes)) {
+    crc = Multiply(crc, kBlockShift) ^ crcs.at(block++);
+  }
+  return Crc32c(bytes, crc);
 }
 
 bool BlocksMatch(const BlockCrcs& crcs, size_t first_block, std::string_view bytes) {

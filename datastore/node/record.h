@@ -29,6 +29,10 @@ inline constexpr uint32_t kBlockBytes = 16u << 10;
 // One fragment is at most a whole blob (three-way replication).
 inline constexpr uint32_t kMaxFragmentBytes = 8u << 20;
 
+// From here on a read or write past the page cache is cheaper than one that fills it: below it is
+// mostly the way to the disk, and what lies around it may be wanted as well.
+inline constexpr uint32_t kDirectBytes = 128u << 10;
+
 enum class RecordType : uint8_t { kPut = 1, kTombstone = 2 };
 
 using BlockCrcs = std::vector<uint32_t>;
@@ -67,6 +71,13 @@ uint32_t RecordSeed(std::string_view store_id, uint64_t segment);
 std::string EncodeRecord(const Record& record, uint32_t seed);
 
 BlockCrcs CrcsOf(const BufferList& bytes);
+
+// The CRC32C of a fragment of `length` bytes, from those of its blocks.
+uint32_t CrcOfFragment(const BlockCrcs& crcs, uint32_t length);
+
+// The CRC32C of `bytes`, which a fragment with these `crcs` has from `offset` on. Only the parts of
+// blocks at its two ends are read.
+uint32_t CrcOfRange(const BlockCrcs& crcs, uint32_t offset, std::string_view bytes);
 
 // True if all blocks from `first_block` on that `bytes` holds match. `bytes` begins with that block
 // and ends with a whole block or the fragment.

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "common/blob_ids.h"
 #include "common/calls/channel.h"
-#include "common/crc32c.h"
 #include "common/limit_use.h"
 #include "common/metrics/metrics.h"
 #include "common/resource_limits.h"
@@ -52,11 +51,8 @@ auto ReplyEmpty(ReplyCallback reply) {
 void PutFragment(DataNode* node, Message request, ReplyCallback reply) {
   pb::PutFragmentRequest header;
   if (!Decode(node, request, &header, reply)) return;
-  if (Crc32c(request.payload) != header.crc32c()) {
-    return reply(absl::UnavailableError("fragment corrupted in transit"));
-  }
-  node->Put(IdOf(header.fragment()), std::move(request.payload), RequesterOf(header.requester()),
-            ReplyEmpty(std::move(reply)));
+  node->PutWithCrc(IdOf(header.fragment()), std::move(request.payload), header.crc32c(),
+                   RequesterOf(header.requester()), ReplyEmpty(std::move(reply)));
 }
 
 // Bytes that were read and that their callers have not taken yet. One slow caller may hold two
@@ -89,15 +85,16 @@ void GetFragment(DataNode* node, const std::shared_ptr<SharedBytes>& room, uint6
                  const Message& request, ReplyCallback reply) {
   pb::GetFragmentRequest header;
   if (!Decode(node, request, &header, reply)) return;
-  node->Get(IdOf(header.fragment()), header.offset(), header.length(),
-            RequesterOf(header.requester()),
-            [room, stream, reply = std::move(reply)](absl::StatusOr<Buffer> bytes) mutable {
-              if (bytes.ok()) bytes = CountUntilSent(room, stream, *std::move(bytes));
-              if (!bytes.ok()) return reply(bytes.status());
-              pb::GetFragmentResponse response;
-              response.set_crc32c(Crc32c(bytes->view()));
-              reply(Message{response.SerializeAsString(), {*std::move(bytes)}});
-            });
+  node->GetWithCrc(IdOf(header.fragment()), header.offset(), header.length(),
+                   RequesterOf(header.requester()),
+                   [room, stream, reply = std::move(reply)](absl::StatusOr<Buffer> bytes,
+                                                            uint32_t crc32c) mutable {
+                     if (bytes.ok()) bytes = CountUntilSent(room, stream, *std::move(bytes));
+                     if (!bytes.ok()) return reply(bytes.status());
+                     pb::GetFragmentResponse response;
+                     response.set_crc32c(crc32c);
+                     reply(Message{response.SerializeAsString(), {*std::move(bytes)}});
+                   });
 }
 
 void DeleteFragments(DataNode* node, Message request, ReplyCallback reply) {
