@@ -25,7 +25,7 @@ RUN_SECONDS = 120
 PATIENT_SECONDS = 10
 
 WORKLOADS = """getattr lookup access readdir create unlink rename rename-across small-write small-read
-    sequential-write sequential-read random-write random-read lock
+    sequential-write sequential-read first-read random-write random-read lock
     web-serving home-directories software-build analytics-scan container-start""".split()
 MIXES = WORKLOADS[-5:]
 

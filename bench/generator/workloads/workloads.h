@@ -21,6 +21,7 @@ std::unique_ptr<Workload> MakeReaddir(const WorkloadOptions& options);
 std::unique_ptr<Workload> MakeRename(const WorkloadOptions& options);
 std::unique_ptr<Workload> MakeRenameAcross(const WorkloadOptions& options);
 std::unique_ptr<Workload> MakeSequentialRead(const WorkloadOptions& options);
+std::unique_ptr<Workload> MakeFirstRead(const WorkloadOptions& options);
 std::unique_ptr<Workload> MakeSequentialWrite(const WorkloadOptions& options);
 std::unique_ptr<Workload> MakeSmallRead(const WorkloadOptions& options);
 std::unique_ptr<Workload> MakeSmallWrite(const WorkloadOptions& options);
