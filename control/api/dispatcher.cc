@@ -118,6 +118,10 @@ HttpResponse Dispatcher::Handle(const HttpRequest& request) {
   return response;
 }
 
+std::string Dispatcher::ActionOf(const HttpRequest& request) const {
+  return ClaimedAction(request, router_);
+}
+
 HttpResponse Dispatcher::Answer(Call& call) {
   std::optional<ApiError> refusal = Authenticate(call);
   if (call.request.exposed && !call.request.proxied) {

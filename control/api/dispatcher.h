@@ -23,6 +23,9 @@ class Dispatcher {
   // Blocks while the metadata service is asked; any thread.
   HttpResponse Handle(const HttpRequest& request);
 
+  // The action that the request claims to be. It does not block.
+  std::string ActionOf(const HttpRequest& request) const;
+
   // Requests stop waiting for the audit log and the feature version.
   void Stop() {
     auditor_.Stop();

@@ -98,6 +98,11 @@ bool BackChannel::Add(LockNotice notice) {
   return !std::exchange(taken_out_, true);
 }
 
+bool BackChannel::has_room_for_notice() const {
+  MutexLock lock(mu_);
+  return notices_.size() < kMostRemembered;
+}
+
 std::optional<Callback> BackChannel::Next() {
   MutexLock lock(mu_);
   if (!up_) {  // recalls are found again once the client has bound a connection

@@ -55,6 +55,7 @@ class BackChannel : public std::enable_shared_from_this<BackChannel> {
   // take them out with Next, until there is none.
   bool Add(RecalledDelegation recalled, int64_t now_ms);
   bool Add(LockNotice notice);
+  bool has_room_for_notice() const;
   // Recalls come first, because writers wait for them.
   std::optional<Callback> Next();
   // The client was not told of it: it may be added again at once.

@@ -40,6 +40,7 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   if (auto violation = ViolationFinding(seen_)) findings_.push_back(*std::move(violation));
   CheckVoters();
   CheckFrontEnds();
+  CheckLapsedAddresses();
   CheckMountAddresses();
   CheckAdministration();
   CheckPools();

@@ -48,6 +48,7 @@ class HealthChecks {
   // network_checks.cc
   void CheckOwnAddress();
   void CheckMountAddresses();
+  void CheckLapsedAddresses();
   void CheckOpenFileSystems();
 
   // mount_checks.cc

@@ -44,6 +44,20 @@ void HealthChecks::CheckMountAddresses() {
   }
 }
 
+void HealthChecks::CheckLapsedAddresses() {
+  for (const pb::FrontEnd& front_end : seen_.front_ends.front_ends()) {
+    if (front_end.lapsed_addresses() == 0 && front_end.repeated_lapses() == 0) continue;
+    const std::string what = front_end.repeated_lapses() == 0
+                                 ? "has lost the addresses of its mount targets"
+                                 : absl::StrCat("has lost the addresses of its mount targets ",
+                                                front_end.repeated_lapses(), " times in a row");
+    Degrade(absl::StrCat("The front-end on ", front_end.host(), " in ", front_end.az(), " ", what,
+                         ", because its heartbeats are answered too late. Its clients wait."),
+            {"journalctl -e -u 'openefs-*'",
+             absl::StrCat("on ", front_end.host(), "; check its load and network")});
+  }
+}
+
 void HealthChecks::CheckOpenFileSystems() {
   const auto serves_nfs = [](const pb::FrontEnd& each) { return !each.tunnel_only(); };
   if (seen_.client_networks && seen_.client_networks->empty() &&

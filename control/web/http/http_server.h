@@ -34,7 +34,8 @@ struct HttpLimits {
   // Of all requests together, from their first byte until they are answered. Beyond it who has been
   // sending longest is cut off.
   size_t max_held_bytes = size_t{64} << 20;
-  // Handlers spend their time waiting for the metadata service, not for a processor.
+  // Handlers spend their time waiting for the metadata service, not for a processor. This
+  // and the next limit are those of one kind of request (handler_pool.h).
   size_t threads = 16;
   // Requests that wait for a thread; more are told that the server is busy (503). At a few
   // milliseconds each the last of them waits for less than a second.
@@ -55,6 +56,8 @@ struct HttpServerOptions {
   uint16_t port = 0;                   // 0: any; the same on all addresses
   HttpLimits limits;
   std::vector<std::string> proxies = {};  // ranges of addresses whose X-Forwarded-* fields count
+  // Such as the name of its action. It must not block. Null: all requests are of one kind.
+  std::function<std::string(const HttpRequest&)> kind_of = nullptr;
 };
 
 class HttpServer {
