@@ -250,6 +250,8 @@ inline constexpr uint32_t kRulesRevokedRights = 31;
 inline constexpr uint32_t kRulesSourcePorts = 31;
 // A purge looks for the next queued file behind the last one, not from the head of the queue.
 inline constexpr uint32_t kRulesResumedPurges = 31;
+// Truncating or removing a file looks for no extents behind its end, unless it has a cut.
+inline constexpr uint32_t kRulesExtentsWithinSize = 31;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesTwoDiskCommits;

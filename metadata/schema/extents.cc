@@ -7,6 +7,7 @@
 
 #include "common/check.h"
 #include "common/limits.h"
+#include "metadata/rules.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/invariants.h"
 #include "metadata/schema/keys.h"
@@ -187,6 +188,13 @@ size_t FreedPerEntry(const FileData& data) {
   return IsInSnapshot(data.txn, data.fs, data.inode) ? kVersionedPerEntry : kMaxExtentsPerEntry;
 }
 
+// Only extents under a cut lie behind a file's end. A scan there would pass the deleted rows of all
+// that the file had before it was truncated.
+uint64_t EndOfExtents(const FileData& data) {
+  const bool is_known = data.rules >= kRulesExtentsWithinSize && data.record.cuts().empty();
+  return is_known ? data.record.size() : UINT64_MAX;
+}
+
 void NextGeneration(const FileData& data) {
   data.record.set_data_generation(data.record.data_generation() + 1);
 }
@@ -350,7 +358,7 @@ bool PunchExtents(FileData data, uint64_t begin, uint64_t end, uint64_t max_exte
 }
 
 bool TruncateExtents(FileData data, uint64_t size) {
-  std::vector<Extent> beyond = Collect(data, size, UINT64_MAX, FreedPerEntry(data) + 1);
+  std::vector<Extent> beyond = Collect(data, size, EndOfExtents(data), FreedPerEntry(data) + 1);
   if (beyond.empty()) return true;
   NextGeneration(data);
   const bool many = beyond.size() > FreedPerEntry(data);
@@ -368,7 +376,7 @@ bool TruncateExtents(FileData data, uint64_t size) {
 
 void FreeAllExtents(FileData data) {
   if (data.record.data_bytes() == 0) return;
-  const std::vector<Extent> all = Collect(data, 0, UINT64_MAX, FreedPerEntry(data) + 1);
+  const std::vector<Extent> all = Collect(data, 0, EndOfExtents(data), FreedPerEntry(data) + 1);
   if (all.size() > FreedPerEntry(data)) return QueuePurge(data, 0);
   for (const Extent& extent : all) Free(data, extent);
   if (data.record.cuts_size() > 0) data.txn.Delete(keys::Purge(data.fs, data.inode));
