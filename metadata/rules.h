@@ -222,7 +222,7 @@ inline constexpr uint32_t kRulesLabelsKeepCtime = 29;
 
 // A file without a name is stale to every client that does not hold it (state/orphans.h).
 inline constexpr uint32_t kRulesStaleOrphans = 30;
-// No front-end gets the right to open files, and no lost open is accepted (state/leased_opens.h).
+// No open is accepted that was lost with a front-end (state/leased_opens.h).
 inline constexpr uint32_t kRulesNoLeasedOpens = 30;
 // A new directory entry takes the cookie of the last one that was removed.
 inline constexpr uint32_t kRulesReusedCookies = 30;
@@ -252,6 +252,8 @@ inline constexpr uint32_t kRulesSourcePorts = 31;
 inline constexpr uint32_t kRulesResumedPurges = 31;
 // Truncating or removing a file looks for no extents behind its end, unless it has a cut.
 inline constexpr uint32_t kRulesExtentsWithinSize = 31;
+// Front-ends open leased files, and clients reclaim what was lost with one (state/doubts.h).
+inline constexpr uint32_t kRulesLocalOpens = 31;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesTwoDiskCommits;

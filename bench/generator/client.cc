@@ -271,14 +271,18 @@ Task<absl::StatusOr<OpenFile>> Client::Open(FileHandle directory, std::string na
     co_return co_await Open(std::move(directory), std::move(name), std::move(owner), how);
   }
   if (!status.ok()) co_return status;
+  session_.NoteOpen({file.handle, std::move(owner), how.access, file.stateid});
   co_return file;
 }
 
 Task<absl::Status> Client::Close(OpenFile file) {
   if (file.incarnation != session_.incarnation()) co_return absl::OkStatus();  // forgotten already
   Request request(CallKind::kClose);
-  request.PutFh(file.handle).Close(file.stateid).Cached();
+  const Stateid stateid = session_.Latest(file.stateid);
+  request.PutFh(file.handle).Close(stateid).Cached();
   const Reply reply = co_await session_.Run(std::move(request));
+  if (stateid != session_.Latest(file.stateid)) co_return co_await Close(std::move(file));
+  session_.NoteClosed(file.stateid);
   if (file.incarnation != session_.incarnation()) co_return absl::OkStatus();
   if (reply.maybe_repeated() && reply.answered()) co_return absl::OkStatus();
   co_return reply.Status("CLOSE");
@@ -286,8 +290,11 @@ Task<absl::Status> Client::Close(OpenFile file) {
 
 Task<absl::StatusOr<Buffer>> Client::Read(const OpenFile& file, uint64_t offset, uint32_t count) {
   Request request(CallKind::kRead);
-  request.PutFh(file.handle).Read(file.stateid, offset, count);
+  const Stateid stateid = session_.Latest(file.stateid);
+  request.PutFh(file.handle).Read(stateid, offset, count);
   Reply reply = co_await session_.Run(std::move(request));
+  if (!reply.ok() && stateid != session_.Latest(file.stateid))
+    co_return co_await Read(file, offset, count);
   Buffer data;
   if (reply.ok()) {
     reply.Skip({OP_PUTFH, OP_READ});
@@ -306,7 +313,7 @@ Task<absl::StatusOr<WriteResult>> Client::Write(const OpenFile& file, uint64_t o
                                                 uint32_t stable, BufferList data) {
   const size_t bytes = TotalBytes(data);
   Request request(CallKind::kWrite);
-  request.PutFh(file.handle).Write(file.stateid, offset, stable, std::move(data));
+  request.PutFh(file.handle).Write(session_.Latest(file.stateid), offset, stable, std::move(data));
   // Not cached, as in Linux: a WRITE done twice is a WRITE done once.
   Reply reply = co_await session_.Run(std::move(request.GetAttr(OPENEFS_BENCH_ATTRIBUTES)));
   WriteResult result;

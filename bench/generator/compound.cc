@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
+#include "metadata/contract/inode_leases.h"
 #include "server/rpc/message.h"
 
 namespace openefs::bench {
@@ -136,14 +137,27 @@ Request& Request::Rename(std::string_view from, std::string_view to) {
   return *this;
 }
 
-Request& Request::Open(uint64_t client_id, std::string_view owner, std::string_view name,
-                       const OpenHow& how) {
+xdr::Writer& Request::BeginOpen(uint64_t client_id, std::string_view owner, uint32_t access) {
   xdr::Writer& writer = Op(OP_OPEN);
   writer.U32(0);  // seqid: unused in 4.1
-  writer.U32(how.access | kWantNoDelegation);
+  writer.U32(access | kWantNoDelegation);
   writer.U32(OPEN4_SHARE_DENY_NONE);
   writer.U64(client_id);
   writer.Opaque(owner);
+  return writer;
+}
+
+Request& Request::Reclaim(uint64_t client_id, std::string_view owner, uint32_t access) {
+  xdr::Writer& writer = BeginOpen(client_id, owner, access);
+  writer.U32(OPEN4_NOCREATE);
+  writer.U32(CLAIM_PREVIOUS);
+  writer.U32(OPEN_DELEGATE_NONE);
+  return *this;
+}
+
+Request& Request::Open(uint64_t client_id, std::string_view owner, std::string_view name,
+                       const OpenHow& how) {
+  xdr::Writer& writer = BeginOpen(client_id, owner, how.access);
   writer.U32(how.create ? OPEN4_CREATE : OPEN4_NOCREATE);
   if (how.create) {
     writer.U32(how.guarded ? GUARDED4 : UNCHECKED4);
@@ -235,7 +249,11 @@ Request& Request::ExchangeId(std::string_view owner, uint64_t verifier) {
   writer.Opaque(owner);
   writer.U32(0);  // flags
   writer.U32(SP4_NONE);
-  writer.U32(0);  // no implementation id
+  writer.U32(1);  // nfs_impl_id4: a domain, a name and a date
+  writer.Opaque("openefs");
+  writer.Opaque({metadata::kLoadGeneratorName.data(), metadata::kLoadGeneratorName.size()});
+  writer.U64(0);
+  writer.U32(0);
   return *this;
 }
 

@@ -71,6 +71,7 @@ class Request {
   // CLAIM_NULL below the current directory; no delegation wanted.
   Request& Open(uint64_t client_id, std::string_view owner, std::string_view name,
                 const OpenHow& how);
+  Request& Reclaim(uint64_t client_id, std::string_view owner, uint32_t access);
   Request& Close(std::string_view stateid);
   Request& Read(std::string_view stateid, uint64_t offset, uint32_t count);
   Request& Write(std::string_view stateid, uint64_t offset, uint32_t stable, BufferList data);
@@ -104,6 +105,7 @@ class Request {
   const BufferList& pieces() const { return pieces_; }  // after Seal
 
  private:
+  xdr::Writer& BeginOpen(uint64_t client_id, std::string_view owner, uint32_t access);
   xdr::Writer& Op(nfs4::nfs_opnum4 opcode);
 
   CallKind kind_;

@@ -37,6 +37,8 @@ bool MeansSessionLost(nfsstat4 status) {
 
 bool IsLater(nfsstat4 status) { return status == NFS4ERR_DELAY || status == NFS4ERR_GRACE; }
 
+absl::string_view OtherOf(const Stateid& stateid) { return absl::ClippedSubstr(stateid, 4); }
+
 int64_t Doubled(int64_t pause_ns) { return std::min(2 * pause_ns, kLastDelayNs); }
 
 }  // namespace
@@ -65,6 +67,7 @@ Task<Reply> Session::Run(Request request) {
   int64_t pause_ns = kFirstDelayNs;
   bool maybe_repeated = false;
   for (;;) {
+    if (must_reclaim_) (void)co_await Recover(generation_, deadline_ns);
     const uint64_t generation = generation_;
     Reply reply = co_await RunOnce(request, deadline_ns);
     const Verdict verdict = Judge(reply);
@@ -87,6 +90,18 @@ Task<Reply> Session::Run(Request request) {
     }
   }
 }
+
+void Session::NoteOpen(HeldOpen open) {
+  const std::string other(OtherOf(open.stateid));
+  opens_.insert_or_assign(other, std::move(open));
+}
+
+const Stateid& Session::Latest(const Stateid& stateid) const {
+  const auto open = opens_.find(OtherOf(stateid));
+  return open == opens_.end() ? stateid : open->second.stateid;
+}
+
+void Session::NoteClosed(const Stateid& stateid) { opens_.erase(OtherOf(stateid)); }
 
 Session::Verdict Session::Judge(const Reply& reply) {
   // Aborted: another request found the session lost and made a new one.
@@ -160,7 +175,8 @@ bool Session::DecodeSequence(Reply& reply, Slot slot) {
   const uint32_t number = body.U32();
   body.U32();  // sr_highest_slotid
   body.U32();  // sr_target_highest_slotid
-  body.U32();  // sr_status_flags
+  const bool must_reclaim = (body.U32() & SEQ4_STATUS_RESTART_RECLAIM_NEEDED) != 0;
+  must_reclaim_ |= must_reclaim && !recovering_ && slot.generation == generation_;
   const bool ours = slot.generation != generation_ ||
                     (number == slot.number && sequence_id == sequence_ids_[number]);
   if (!ours) body.Fail();
@@ -217,7 +233,10 @@ Task<absl::Status> Session::Recover(uint64_t lost_generation, int64_t deadline_n
     co_return broken_;
   }
   recovering_ = true;
-  recorder_->SessionLoss();
+  // The session is still good, and its requests have to end in it.
+  const bool reclaims = std::exchange(must_reclaim_, false);
+  while (reclaims && free_slots_.size() < slots()) co_await loop_->SleepFor(kFirstDelayNs);
+  if (!reclaims) recorder_->SessionLoss();
   const absl::Status status = co_await Establish(deadline_ns);
   if (!status.ok()) broken_ = status;
   recovering_ = false;
@@ -231,13 +250,15 @@ Task<absl::Status> Session::Establish(int64_t deadline_ns) {
     if (!status.ok()) co_return status;
   }
   Reply created = co_await CreateSession(deadline_ns);
-  if (created.answered() && created.status() == NFS4ERR_STALE_CLIENTID) {
+  const bool reclaims = created.answered() && created.status() == NFS4ERR_STALE_CLIENTID;
+  if (reclaims) {
     const absl::Status status = co_await ExchangeId(deadline_ns);
     if (!status.ok()) co_return status;
     created = co_await CreateSession(deadline_ns);
   }
   const absl::Status status = Adopt(std::move(created));
   if (!status.ok()) co_return status;
+  if (reclaims) co_await ReclaimOpens(deadline_ns);
   co_return co_await FirstRequest(deadline_ns);
 }
 
@@ -247,9 +268,12 @@ Task<absl::Status> Session::ExchangeId(int64_t deadline_ns) {
       deadline_ns);
   if (reply.ok()) {
     reply.Skip({OP_EXCHANGE_ID});
-    client_id_ = reply.body().U64();
+    const uint64_t before = std::exchange(client_id_, reply.body().U64());
     create_sequence_id_ = reply.body().U32();
-    ++incarnation_;
+    if (client_id_ != before) {
+      ++incarnation_;
+      opens_.clear();
+    }
   }
   const absl::Status status = reply.Status("EXCHANGE_ID");
   if (!reply.answered() || reply.status() != NFS4ERR_ACCESS) co_return status;
@@ -293,14 +317,28 @@ absl::Status Session::Adopt(Reply created) {
   return absl::OkStatus();
 }
 
-// RECLAIM_COMPLETE (RFC 8881 18.51): without it nothing may be opened. There is nothing to reclaim:
-// a load generator that lost its opens makes new ones.
-Task<absl::Status> Session::FirstRequest(int64_t deadline_ns) {
-  Request request(CallKind::kSession);
-  request.ReclaimComplete().Cached().Seal();
-  const Slot slot{0, generation_};
+Task<Reply> Session::SendInRecovery(Request request, int64_t deadline_ns) {
+  request.Cached().Seal();
   ++sequence_ids_[0];
-  const Reply reply = co_await SendOnSlot(request, slot, deadline_ns);
+  co_return co_await SendOnSlot(request, Slot{0, generation_}, deadline_ns);
+}
+
+// Only for a server that still knows the client. An open that it refuses fails at its next use.
+Task<void> Session::ReclaimOpens(int64_t deadline_ns) {
+  for (const auto held = opens_; const auto& [other, open] : held) {
+    Request request(CallKind::kSession);
+    request.PutFh(open.handle).Reclaim(client_id_, open.owner, open.access);
+    Reply reply = co_await SendInRecovery(std::move(request), deadline_ns);
+    if (!reply.ok() || !opens_.contains(other)) continue;
+    reply.Skip({OP_PUTFH, OP_OPEN});
+    opens_.at(other).stateid = reply.body().FixedOpaque(open.stateid.size());
+  }
+}
+
+// RECLAIM_COMPLETE (RFC 8881 18.51): without it nothing may be opened.
+Task<absl::Status> Session::FirstRequest(int64_t deadline_ns) {
+  const Reply reply = co_await SendInRecovery(
+      std::move(Request(CallKind::kSession).ReclaimComplete()), deadline_ns);
   const bool complete = reply.answered() && reply.status() == NFS4ERR_COMPLETE_ALREADY;
   co_return complete ? absl::OkStatus() : reply.Status("RECLAIM_COMPLETE");
 }

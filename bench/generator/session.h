@@ -4,7 +4,8 @@
 // A lost connection: the request is sent again with the same slot and sequence id, so the server
 // does it once (RFC 8881 2.10.6.2). A lost session: another is made, the client id too if the
 // server does not know it any more, and the request is run again as a new one; opens and locks are
-// then gone, which their next use shows. On its loop's thread only.
+// then gone, which their next use shows. If the server asks for it, the opens are reclaimed.
+// On its loop's thread only.
 #pragma once
 
 #include <coroutine>
@@ -13,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "bench/generator/compound.h"
 #include "bench/generator/connection.h"
@@ -47,6 +49,18 @@ class Session {
   // Keeps the lease if nothing was sent for so long.
   Task<void> RenewIfIdle(int64_t idle_ns);
 
+  // An open as it is reclaimed.
+  struct HeldOpen {
+    FileHandle handle;
+    std::string owner;
+    uint32_t access = 0;
+    Stateid stateid;
+  };
+  void NoteOpen(HeldOpen open);
+  // What has become of a stateid that OPEN gave: a reclaim may give another.
+  const Stateid& Latest(const Stateid& stateid) const;
+  void NoteClosed(const Stateid& stateid);
+
   Loop* loop() const { return loop_; }
   Connection* connection() const { return connection_; }
   Recorder* recorder() const { return recorder_; }
@@ -75,6 +89,8 @@ class Session {
   Task<absl::Status> Establish(int64_t deadline_ns);
   Task<absl::Status> ExchangeId(int64_t deadline_ns);
   Task<Reply> CreateSession(int64_t deadline_ns);
+  Task<Reply> SendInRecovery(Request request, int64_t deadline_ns);
+  Task<void> ReclaimOpens(int64_t deadline_ns);
   Task<absl::Status> FirstRequest(int64_t deadline_ns);
   absl::Status Adopt(Reply created);
   bool DecodeSequence(Reply& reply, Slot slot);
@@ -91,6 +107,7 @@ class Session {
   uint64_t client_id_ = 0;
   uint32_t create_sequence_id_ = 0;
   uint64_t incarnation_ = 0;
+  absl::flat_hash_map<std::string, HeldOpen> opens_;  // by the `other` that OPEN gave
 
   // The current session; the generation counts them.
   uint64_t generation_ = 0;
@@ -100,6 +117,7 @@ class Session {
   uint32_t max_io_bytes_ = 0;
   int64_t last_sent_ns_ = 0;
 
+  bool must_reclaim_ = false;  // the server has asked for that
   bool recovering_ = false;
   absl::Status broken_;                          // not OK: no session and no hope of one
   std::deque<std::coroutine_handle<>> waiting_;  // for a slot, or for the recovery's end

@@ -32,6 +32,10 @@ inline constexpr size_t kMaxOpensOfClaimedClient = 1'024;
 // Of one leased read: more than a page of 64 KiB of a directory has.
 inline constexpr size_t kMaxInodesPerLeasedRead = 1'024;
 
+// The name that the load generator gives in EXCHANGE_ID. It answers a request to reclaim, as Linux
+// does, so front-ends may open files for it.
+inline constexpr absl::string_view kLoadGeneratorName = "openefs-bench";
+
 // The ids of opens that front-ends make are random, with this bit. The counters of groups begin
 // below 2^62 and never reach it.
 inline constexpr uint64_t kLeasedStateBit = uint64_t{1} << 63;

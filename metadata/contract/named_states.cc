@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/functional/function_ref.h"
+#include "common/crc64.h"
 #include "metadata/contract/client_id.h"
 #include "metadata/contract/inode_leases.h"
 #include "metadata/contract/replay_slots.h"
@@ -57,6 +58,12 @@ uint64_t SessionClientOf(const pb::SegmentRequest& request) {
   return IsReplayKey(request.slot()) ? 0 : ClientOfSession(request.slot().session_id());
 }
 
+uint64_t DigestOfSlot(const pb::SegmentRequest& request) {
+  const pb::SlotRef& slot = request.slot();
+  const uint64_t place = uint64_t{slot.slot()} << 32 | request.first_operation_index();
+  return Crc64(slot.session_id(), Crc64(place, Crc64(uint64_t{slot.sequence_id()}))) | 1;
+}
+
 uint64_t OpenNamedBy(const pb::Stateid& stateid) {
   const ParsedStateid parsed = ParseStateid(stateid);
   const bool is_open = parsed.kind == StateidClass::kOrdinary &&
@@ -73,6 +80,10 @@ absl::InlinedVector<uint64_t, 2> LeasedOpensNamedBy(const pb::SegmentRequest& re
   add(request.registers().saved_stateid());
   for (const pb::Operation& operation : request.operations()) VisitStateids(operation, add);
   return opens;
+}
+
+bool TakesLock(const pb::SegmentRequest& request) {
+  return std::ranges::any_of(request.operations(), &pb::Operation::has_lock);
 }
 
 bool DependsOnClaim(const pb::SegmentRequest& request) {

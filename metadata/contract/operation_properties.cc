@@ -116,6 +116,7 @@ constexpr auto kPropertyRows = std::to_array<OperationProperties>({
   {kDelegReturn,        kHost,  kOnce,    kLoad, kSlot,   kSame,   kLong,  kBlind,  kFront,   NoFs},
   {kListRecalls,        kHost,  kReads,   kLoad, kSlot,   kSame,   kSmall, kBlind,  kFront,   NoFs},
   {kRepeatCloses,       kHost,  kRepeats, kLoad, kGroup,  kSame,   kLong,  kBlind,  kFront,   NoFs},
+  {kCheckOpen,          kFile,  kReads,   kLoad, kSlot,   kSame,   kSmall, kBlind,  kFront,   NoFs},
   {kPollLock,           kOwn,   kReads,   kLoad, kSlot,   kSame,   kLong,  kMinds,  kFront,   NoFs},
   {kWatchLocks,         kOwn,   kReads,   kLoad, kSlot,   kSame,   kSmall, kBlind,  kFront,   NoFs},
 

@@ -91,6 +91,7 @@ constexpr RowForm kForms[] = {
     {KeyTag::kFileAuditEvent, false, 8, 8, Parses<pb::FileAuditEvent>},
     {KeyTag::kFileAuditRemoval, false, 8, 8, IsNumber},
     {KeyTag::kLostOpens, false, 8, 8, Parses<pb::LostOpensRecord>},
+    {KeyTag::kDoubts, false, 0, 0, IsNumber},
     {KeyTag::kLeaseHolder, true, 16, 16, Parses<pb::LeaseHolderRecord>},
     {KeyTag::kLeaseBlock, true, 16, 16, Parses<pb::LeaseBlockRecord>},
     {KeyTag::kLeaseClaim, true, 8, 8, Parses<pb::LeaseClaimRecord>},

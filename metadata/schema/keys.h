@@ -52,6 +52,7 @@ enum class KeyTag : uint8_t {
   kTransferState = 0x2E,     //                              -> TransferState
   kDismissals = 0xD8,        //                              -> DismissalsRecord
   kLostOpens = 0xC4,         // block                        -> LostOpensRecord
+  kDoubts = 0xC5,            //                              -> clients in doubt, 8 bytes big-endian
   kPackQueue = 0xA8,         // first inode of a block       -> Unix ms since when it waits
   kPackScan = 0xA9,          //                              -> next inode: see packing.h
   // Per file system: the file audit log. An inverted number sorts the newest event first.
@@ -464,6 +465,7 @@ inline std::string LeaseClaim(uint64_t client) {
 inline std::string LeaseRecalls(FileSystemId fs, uint64_t holder) {
   return KeyBuilder(kClusterWide, KeyTag::kLeaseRecall).U64(fs).U64(holder);
 }
+inline std::string Doubts(FileSystemId fs) { return KeyBuilder(fs, KeyTag::kDoubts); }
 inline std::string LostOpens(FileSystemId fs, uint64_t block) {
   return KeyBuilder(fs, KeyTag::kLostOpens).U64(block);
 }

@@ -7,6 +7,7 @@
 #include "metadata/state/client_table.h"
 #include "metadata/state/credentials.h"
 #include "metadata/state/delegation_table.h"
+#include "metadata/state/doubts.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/leased_opens.h"
 #include "metadata/state/share.h"
@@ -62,6 +63,13 @@ bool MayBeUnregistered(const OperationContext& context, const pb::Stateid& state
 
 }  // namespace
 
+void AddGrounds(const pb::OpenGrounds& grounds, pb::StateRecord* open) {
+  if (grounds.as_superuser()) open->set_as_superuser(true);
+  if (!grounds.has_as_member_of()) return;
+  open->set_as_member_of(grounds.as_member_of());
+  if (!open->counted()) open->set_opened_by(grounds.opened_by());
+}
+
 pb::FsError CheckIoState(OperationContext& context, const pb::Stateid& stateid,
                          const pb::FileRef& file, bool write, bool* permission_checked) {
   *permission_checked = false;
@@ -79,6 +87,10 @@ pb::FsError CheckIoState(OperationContext& context, const pb::Stateid& stateid,
   if (error != pb::FS_OK && MayBeUnregistered(context, stateid, file)) {
     return write ? pb::FS_OPENMODE : CheckSpecial(context, file, false);
   }
+  // After FS_BAD_STATEID the client would open the file anew, which may be gone or forbidden by
+  // now.
+  if (error != pb::FS_OK && IsInDoubt(context) && UnknownLeasedOpen(context, stateid) != 0)
+    return pb::FS_DELAY;
   if (error != pb::FS_OK) return error;
   if (!SameFile(state.record.file(), file)) return pb::FS_BAD_STATEID;
   const uint32_t needed = write ? kShareWrite : kShareRead;

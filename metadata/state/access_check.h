@@ -2,6 +2,7 @@
 #pragma once
 
 #include "metadata/state/context.h"
+#include "proto/records.pb.h"
 
 namespace openefs::metadata {
 
@@ -15,5 +16,8 @@ namespace openefs::metadata {
 //   FS_BAD_STATEID, FS_OLD_STATEID
 pb::FsError CheckIoState(OperationContext& context, const pb::Stateid& stateid,
                          const pb::FileRef& file, bool write, bool* permission_checked);
+
+// Notes what the opener must keep for the open's access to last.
+void AddGrounds(const pb::OpenGrounds& grounds, pb::StateRecord* open);
 
 }  // namespace openefs::metadata

@@ -9,6 +9,7 @@
 #include "metadata/schema/keys.h"
 #include "metadata/state/client_instance.h"
 #include "metadata/state/delegation_table.h"
+#include "metadata/state/doubts.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/lock_table.h"
 #include "metadata/state/replay_key.h"
@@ -299,10 +300,8 @@ void RemoveClient(OperationContext& context, uint64_t client_id, RangeRemover* r
   if (!client.has_value()) return;
   const bool may_migrate = context.environment.rules >= kRulesMigration;
   if (may_migrate && !Serves(context, FileSystemOfClient(txn, *client))) return;
-  const std::string prefix = keys::SessionsOfClient(client_id);
-  for (const std::string& key : KeysUnder(txn, prefix)) {
-    RemoveSession(txn, key.substr(prefix.size()));
-  }
+  RemoveSessions(txn, client_id);
+  EndDoubt(txn, &*client);
   ForgetClient(context, *client);
   if (client->confirmed()) NoteEnd(txn, *client, EncodeU64(client_id));
   if (RemoveStatesOfClient(context, client_id, ranges)) {
@@ -393,6 +392,13 @@ void RemoveSession(Transaction& txn, const std::string& session_id) {
   OPENEFS_CHECK(client.has_value() && client->sessions() > 0);
   client->set_sessions(client->sessions() - 1);
   PutClient(txn, *client);
+}
+
+void RemoveSessions(Transaction& txn, uint64_t client_id) {
+  const std::string prefix = keys::SessionsOfClient(client_id);
+  for (const std::string& key : KeysUnder(txn, prefix)) {
+    RemoveSession(txn, key.substr(prefix.size()));
+  }
 }
 
 }  // namespace openefs::metadata

@@ -102,5 +102,7 @@ std::optional<uint32_t> TakeCallbackSlot(Transaction& txn, const std::string& se
 
 // Removes a session with its slots and takes it from its client's count.
 void RemoveSession(Transaction& txn, const std::string& session_id);
+// The same for all sessions of a client.
+void RemoveSessions(Transaction& txn, uint64_t client_id);
 
 }  // namespace openefs::metadata

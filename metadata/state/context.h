@@ -82,7 +82,7 @@ struct OperationContext {
   RecallWait* recall_wait = nullptr;  // null: the operation must not wait for a recall
   // Null: changes are not audited (metadata/state/file_audit.h).
   const pb::FileAuditRequest* audit = nullptr;
-  uint64_t claim = 0;  // SegmentRequest.claim
+  const pb::SegmentRequest* segment = &pb::SegmentRequest::default_instance();
   // Max I/O: the client of a read that has come to this shard without its session; 0: none.
   uint64_t reading_client_id = 0;
   bool is_leased_read = false;  // a front-end may give the result to any of its clients

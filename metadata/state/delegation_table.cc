@@ -88,6 +88,16 @@ bool HoldsDelegation(const Transaction& txn, uint64_t client_id, const pb::FileR
   return txn.Contains(keys::DelegationByFile(file.fs_id(), file.inode(), client_id));
 }
 
+std::optional<Delegation> FindHeldDelegation(const Transaction& txn, uint64_t client_id,
+                                             const pb::FileRef& file) {
+  std::string id;
+  if (file.snapshot() != 0 ||
+      !txn.Get(keys::DelegationByFile(file.fs_id(), file.inode(), client_id), &id)) {
+    return std::nullopt;
+  }
+  return LoadDelegation(txn, DecodeU64(id));
+}
+
 std::vector<Delegation> DelegationsOfFile(const Transaction& txn, const pb::FileRef& file) {
   const std::string prefix = keys::DelegationsOfFile(file.fs_id(), file.inode());
   std::vector<Delegation> found;

@@ -2,6 +2,7 @@
 // to operations stands in metadata/state/delegations.h.
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "metadata/state/context.h"
@@ -20,6 +21,9 @@ pb::FsError FindDelegation(const OperationContext& context, const pb::Stateid& s
                            Delegation* delegation);
 // Whether the client holds one of that file.
 bool HoldsDelegation(const Transaction& txn, uint64_t client_id, const pb::FileRef& file);
+std::optional<Delegation> FindHeldDelegation(const Transaction& txn, uint64_t client_id,
+                                             const pb::FileRef& file);
+
 // At most kMaxDelegationsPerFile.
 std::vector<Delegation> DelegationsOfFile(const Transaction& txn, const pb::FileRef& file);
 // Also revoked ones; at most kMaxDelegationsPerClient.

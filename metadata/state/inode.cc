@@ -167,7 +167,9 @@ pb::FsError LoadFile(const OperationContext& context, const pb::FileRef& file, I
     return pb::FS_STALE;
   const bool is_meant =
       inode->fs == file.fs_id() && inode->record.generation() == file.generation();
-  return is_meant && !IsStaleOrphan(context, *inode, OrphanUse::kAny) ? pb::FS_OK : pb::FS_STALE;
+  if (!is_meant) return pb::FS_STALE;
+  return IsStaleOrphan(context, *inode, OrphanUse::kAny) ? ErrorOfStaleOrphan(context, *inode)
+                                                         : pb::FS_OK;
 }
 
 pb::FsError LoadRoot(const OperationContext& context, FileSystemId fs, Inode* inode) {

@@ -36,9 +36,13 @@ class LeaseConflicts {
  public:
   using Recalls = std::map<LeaseRecall, InodeSet>;
 
-  LeaseConflicts(const Transaction& txn, FaultHook faults, const pb::SegmentRequest& request,
-                 size_t mark)
-      : txn_(txn), faults_(faults), request_(request), mark_(mark) {}
+  LeaseConflicts(const Transaction& txn, const ApplyEnvironment& environment,
+                 const pb::SegmentRequest& request, size_t mark)
+      : txn_(txn),
+        rules_(environment.rules),
+        faults_(environment.faults),
+        request_(request),
+        mark_(mark) {}
 
   Recalls Find() && {
     CheckClaim();
@@ -54,11 +58,13 @@ class LeaseConflicts {
 
  private:
   // The front-end that opens files for a client has to see all of the client's opens begin and end.
+  // A client with locks could not be asked to reclaim, so no front-end opens files for it.
   void CheckClaim() {
-    if (!DependsOnClaim(request_)) return;
     const uint64_t client = SessionClientOf(request_);
+    const bool locks = rules_ >= kRulesLocalOpens && client != 0 && TakesLock(request_);
+    if (!locks && !DependsOnClaim(request_)) return;
     const std::optional<pb::LeaseClaimRecord> claim = FindClaim(txn_, client);
-    if (!claim.has_value() || claim->number() == request_.claim()) return;
+    if (!claim.has_value() || (!locks && claim->number() == request_.claim())) return;
     if (request_.fs_id() == 0 || request_.fs_id() == claim->fs_id()) RecallClient(client, *claim);
   }
 
@@ -126,6 +132,7 @@ class LeaseConflicts {
   }
 
   const Transaction& txn_;
+  const uint32_t rules_;
   const FaultHook faults_;
   const pb::SegmentRequest& request_;
   const size_t mark_;
@@ -139,7 +146,7 @@ bool YieldToLeases(Transaction& txn, ApplyEnvironment& environment,
                    const pb::SegmentRequest& request, size_t mark, pb::SegmentResponse* response) {
   if (environment.rules < kRulesInodeLeases || IsSharded(request.fs_id())) return false;
   if (environment.faults.Injects(PlantedBug::kChangeWithoutRecall)) return false;
-  const auto recalls = LeaseConflicts(txn, environment.faults, request, mark).Find();
+  const auto recalls = LeaseConflicts(txn, environment, request, mark).Find();
   if (recalls.empty()) return false;
   txn.RollbackTo(mark);
   response->Clear();

@@ -3,6 +3,9 @@
 #include "metadata/contract/named_states.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
+#include "metadata/state/access_check.h"
+#include "metadata/state/client_table.h"
+#include "metadata/state/doubts.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/orphans.h"
@@ -19,11 +22,19 @@ InodeSet FilesWithLostOpens(const OperationContext& context, FileSystemId fs, ui
   return is_recent ? DecodeInodeSet(lost.inodes()) : InodeSet();
 }
 
-}  // namespace
-
-bool AllowsLeasedOpens(const OperationContext& context) {
+bool AcceptsLostOpens(const OperationContext& context) {
   const uint32_t rules = context.environment.rules;
   return rules >= kRulesInodeLeases && rules < kRulesNoLeasedOpens;
+}
+
+}  // namespace
+
+bool MayBeClaimed(const OperationContext& context, uint64_t client_id) {
+  if (AcceptsLostOpens(context)) return context.txn.Contains(keys::Client(client_id));
+  if (context.environment.rules < kRulesLocalOpens) return false;
+  const std::optional<pb::ClientRecord> client = FindClient(context.txn, client_id);
+  return client.has_value() && client->fs_id() == context.fs_id &&
+         MayBeAskedToReclaim(context, *client);
 }
 
 void RegisterOpen(OperationContext& context, const pb::LeasedOpen& open) {
@@ -40,10 +51,11 @@ void RegisterOpen(OperationContext& context, const pb::LeasedOpen& open) {
   // The front-end has seen the owner close it, but that CLOSE was lost with a leader.
   const std::optional<HeldState> stale =
       FindByOwner(txn, pb::StateRecord::OPEN, client, open.owner(), file.Ref());
-  const bool replaces = stale.has_value() && stale->record.lock_states() == 0 &&
-                        stale->record.share_access() == kShareRead &&
-                        stale->record.share_deny() == 0 &&
-                        RemoveOpen(context, *stale, OpenEnd::kLost);
+  const bool may_replace =
+      stale.has_value() && stale->record.lock_states() == 0 &&
+      (!AcceptsLostOpens(context) ||
+       (stale->record.share_access() == kShareRead && stale->record.share_deny() == 0));
+  const bool replaces = may_replace && RemoveOpen(context, *stale, OpenEnd::kLost);
   HeldState state{.id = open.state(), .record = {}};
   state.record.set_kind(pb::StateRecord::OPEN);
   state.record.set_seqid(open.seqid());
@@ -53,11 +65,13 @@ void RegisterOpen(OperationContext& context, const pb::LeasedOpen& open) {
   state.record.set_share_access(kShareRead);
   state.record.set_access_history(1u << kShareRead);
   state.record.set_deny_history(1);
+  state.record.set_opened_in(open.opened_in());
+  AddGrounds(open.grounds(), &state.record);
   AdoptState(txn, state);
 }
 
 void NoteLostOpens(OperationContext& context, FileSystemId fs, const LeaseHolder& holder) {
-  if (holder.record().clients().empty() || !AllowsLeasedOpens(context)) return;
+  if (holder.record().clients().empty() || !AcceptsLostOpens(context)) return;
   for (const uint64_t block : holder.record().blocks()) {
     pb::LostOpensRecord lost;
     lost.set_inodes(EncodeInodeSet(FilesWithLostOpens(context, fs, block) | holder.Held(block)));
@@ -67,7 +81,7 @@ void NoteLostOpens(OperationContext& context, FileSystemId fs, const LeaseHolder
 }
 
 bool MayHaveLostOpens(const OperationContext& context, const pb::FileRef& file) {
-  if (!AllowsLeasedOpens(context) || IsSharded(file.fs_id())) return false;
+  if (!AcceptsLostOpens(context) || IsSharded(file.fs_id())) return false;
   return file.snapshot() == 0 &&
          FilesWithLostOpens(context, file.fs_id(),
                             BlockOf(file.inode()))[PlaceInBlock(file.inode())];
@@ -91,7 +105,7 @@ uint64_t UnknownLeasedOpen(const OperationContext& context, const pb::Stateid& s
 Claimant ClaimantOf(const OperationContext& context) {
   const std::optional<pb::LeaseClaimRecord> claim = FindClaim(context.txn, context.client_id);
   if (!claim.has_value()) return Claimant::kNobody;
-  return claim->number() == context.claim ? Claimant::kSender : Claimant::kOther;
+  return claim->number() == context.segment->claim() ? Claimant::kSender : Claimant::kOther;
 }
 
 }  // namespace openefs::metadata

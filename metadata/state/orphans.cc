@@ -1,5 +1,6 @@
 #include "metadata/state/orphans.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "metadata/state/budget.h"
 #include "metadata/state/client_instance.h"
 #include "metadata/state/client_table.h"
+#include "metadata/state/doubts.h"
 #include "metadata/state/leased_opens.h"
 #include "metadata/state/open_files.h"
 #include "metadata/state/residence.h"
@@ -59,6 +61,17 @@ void ForgetTime(Transaction& txn, const Inode& inode) {
 void KeepUntil(Transaction& txn, const Inode& inode, uint64_t until_ms) {
   txn.Put(keys::Orphan(inode.fs, inode.id), EncodeU64(until_ms));
   txn.Put(keys::KeptOrphan(until_ms, inode.fs, inode.id), "");
+}
+
+// Of a file without a name or a known open. False: nobody can come back for it.
+bool KeepForDoubts(OperationContext& context, Inode* inode) {
+  if (!inode->IsRegular() || !MayBeOpenInDoubt(context, inode->Ref())) return false;
+  inode->record.clear_remover();
+  inode->record.set_kept(true);
+  RunIsolated(context.txn, [&] { StoreInode(context.txn, inode); });
+  ForgetTime(context.txn, *inode);
+  KeepUntil(context.txn, *inode, context.environment.WallMs() + kDoubtMs);
+  return true;
 }
 
 void FreeOrphan(OperationContext& context, Inode* inode) {
@@ -122,12 +135,18 @@ bool IsStaleOrphan(const OperationContext& context, const Inode& inode, OrphanUs
   return !ClientHasOpen(context.txn, client, inode.Ref());
 }
 
+pb::FsError ErrorOfStaleOrphan(const OperationContext& context, const Inode& inode) {
+  if (!MayBeOpenInDoubt(context, inode.Ref()) || !IsInDoubt(context)) return pb::FS_STALE;
+  const auto reclaims = [](const pb::Operation& operation) { return operation.open().reclaim(); };
+  return std::ranges::any_of(context.segment->operations(), reclaims) ? pb::FS_OK : pb::FS_DELAY;
+}
+
 bool MakeOrphan(OperationContext& context, uint64_t remover, Inode* inode) {
   Transaction& txn = context.txn;
   const pb::FileRef file = inode->Ref();
   const bool is_kept = MayBeOpenByDelegation(context, *inode) ||
                        (inode->IsRegular() && MayHaveLostOpens(context, file));
-  if (!is_kept && !FileHasOpens(txn, file)) return false;
+  if (!is_kept && !FileHasOpens(txn, file)) return KeepForDoubts(context, inode);
   if (IsShardedClient(remover)) remover = ClientInShard(remover, ShardNumber(inode->fs));
   if (HidesOrphans(context) && ClientHasOpen(txn, remover, file)) {
     if (const std::optional<pb::ClientRecord> client = FindClient(txn, remover)) {
@@ -149,6 +168,7 @@ void ReleaseOrphan(OperationContext& context, const pb::FileRef& file) {
     RunIsolated(context.txn, [&] { StoreInode(context.txn, &inode); });
   }
   if (KeepsOrphans(context) && KeptUntilMs(context.txn, inode) != 0) return;
+  if (KeepForDoubts(context, &inode)) return;
   if (context.environment.step != nullptr || IsPinned(context.txn, inode.fs))
     return KeepUntil(context.txn, inode, kLongAgoMs);
   // A damaged file must not keep its open, or its client, from ending.
@@ -192,6 +212,15 @@ void ReopenOrphan(OperationContext& context, const Inode& inode) {
   }
   if (context.environment.rules >= kRulesWholeDay) return;
   if (inode.record.nlink() == 0 && KeepsOrphans(context)) ForgetTime(context.txn, inode);
+}
+
+void ReclaimOrphan(OperationContext& context, const Inode& inode) {
+  Inode live;
+  if (!LoadOrphan(context.txn, inode.Ref(), &live)) return;
+  if (context.environment.step != nullptr) context.environment.step->needs_log = true;
+  if (!AwaitsRemover(context.txn, live)) ForgetTime(context.txn, live);
+  live.record.clear_kept();
+  StoreInode(context.txn, &live);
 }
 
 uint64_t OrphanKeptUntilMs(const Transaction& txn, const Inode& inode) {

@@ -12,6 +12,9 @@
 // the remover loses its state (its lease ran out while another wanted its lock, or a second host
 // has the same name), the file is *kept* for it for a day, as the renamed file would have been.
 //
+// A file that a client in doubt may have open (doubts.h) is kept too, for that client's reclaim
+// alone.
+//
 // Before kRulesStaleOrphans every client can reach an orphan, and it is kept for any that lost it.
 #pragma once
 
@@ -28,6 +31,9 @@ inline constexpr uint64_t kKeepOrphansBrieflyMs = 10ull * 60 * 1000;
 enum class OrphanUse { kAny, kOpen };
 // Whether the caller gets FS_STALE for the file. False for every file that has a name.
 bool IsStaleOrphan(const OperationContext& context, const Inode& inode, OrphanUse use);
+// The error for a handle of such a file: FS_STALE, unless the client may yet reclaim the file. Then
+// FS_OK for the segment that does, and FS_DELAY for all others.
+pb::FsError ErrorOfStaleOrphan(const OperationContext& context, const Inode& inode);
 
 // Makes an orphan of a file whose last name `remover` has removed, and stores it. False: nobody
 // needs the file, and the caller deletes it.
@@ -43,6 +49,8 @@ void KeepOrphan(OperationContext& context, const pb::FileRef& file);
 bool MayBeOpenByDelegation(const OperationContext& context, const Inode& inode);
 // Before an open is added to a file. The remover's ends the keeping.
 void ReopenOrphan(OperationContext& context, const Inode& inode);
+// The same for an open that is reclaimed.
+void ReclaimOrphan(OperationContext& context, const Inode& inode);
 // By the group's time. 0: the orphan is not kept.
 uint64_t OrphanKeptUntilMs(const Transaction& txn, const Inode& inode);
 

@@ -74,13 +74,6 @@ void DeleteRecordAndIndices(Transaction& txn, const HeldState& state) {
   }
 }
 
-HeldState LoadState(const Transaction& txn, uint64_t id) {
-  HeldState state;
-  state.id = id;
-  OPENEFS_CHECK(txn.GetRecord(keys::State(id), &state.record));
-  return state;
-}
-
 // How many lock states came from an open stands in its record, so that a CLOSE without any looks
 // for none.
 void CountLockState(Transaction& txn, const HeldState& lock, int change) {
@@ -171,6 +164,22 @@ uint64_t NextStateId(OperationContext& context) {
                     : (context.environment.NextRandom() & kCounterStartMask) + 1;
   context.txn.Put(keys::StateCounter(), EncodeU64(id + 1));
   return id;
+}
+
+HeldState LoadState(const Transaction& txn, uint64_t id) {
+  HeldState state;
+  state.id = id;
+  OPENEFS_CHECK(txn.GetRecord(keys::State(id), &state.record));
+  return state;
+}
+
+std::vector<uint64_t> OpensOfClient(const Transaction& txn, uint64_t client_id) {
+  const std::string prefix = keys::StatesOfOwners(client_id, pb::StateRecord::OPEN);
+  std::vector<uint64_t> ids;
+  for (auto it = txn.Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
+    ids.push_back(DecodeU64(it->Value()));
+  }
+  return ids;
 }
 
 pb::FsError FindState(const OperationContext& context, const pb::Stateid& stateid,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "metadata/contract/stateid.h"
 #include "metadata/state/context.h"
@@ -18,6 +19,10 @@ struct HeldState {
   uint64_t id = 0;
   pb::StateRecord record;
 };
+
+HeldState LoadState(const Transaction& txn, uint64_t id);
+// At most kMaxStatesPerClient.
+std::vector<uint64_t> OpensOfClient(const Transaction& txn, uint64_t client_id);
 
 // The state that `stateid` names: an ordinary one or the current stateid. FS_OK, FS_BAD_STATEID
 // (unknown, another client's, another kind's, a seqid of the future) or FS_OLD_STATEID, as

@@ -40,7 +40,8 @@ std::optional<pb::ChangeLeases> Holder::MakeChange(int64_t now_ms) {
     return pb::ChangeLeases();
   }
   const bool leaves = must_leave_ || is_stopping_;
-  if (!leaves && !blocks_.has_wants() && !blocks_.has_returns()) return std::nullopt;
+  if (!leaves && !blocks_.has_wants() && !blocks_.has_returns() && !opens_.has_changes())
+    return std::nullopt;
   pb::ChangeLeases change;
   change.set_leaves(leaves);
   if (leaves) {
@@ -48,6 +49,7 @@ std::optional<pb::ChangeLeases> Holder::MakeChange(int64_t now_ms) {
   } else {
     blocks_.Fill(&change, now_ms);
   }
+  opens_.Fill(&change);
   if (change.ByteSizeLong() == 0) return std::nullopt;
   change.set_holder(id_);
   change.set_sequence(sequence_ + 1);
@@ -78,6 +80,7 @@ void Holder::OnChanged(const Call& call, const Response& response, int64_t now_m
   if (id_ == 0) id_ = result->leases().holder();
   sequence_ = change_->sequence();
   blocks_.OnChanged(*change_, result->leases());
+  opens_.OnChanged(*change_, result->leases(), now_ms);
   change_.reset();
   change_progress_ = Progress::kReady;
 }
@@ -123,6 +126,7 @@ void Holder::TakeRecalls(const pb::LeaseRecallsResult& recalls, int64_t now_ms) 
   for (const pb::LeasedBlock& block : recalls.blocks()) {
     blocks_.NoteRecall(block.block(), metadata::DecodeInodeSet(block.inodes()), now_ms);
   }
+  for (const uint64_t client : recalls.clients()) opens_.NoteRecall(client, now_ms);
   if (recalls.everything() && !std::exchange(must_leave_, true)) ++shared_.stats.recalls;
 }
 
@@ -131,12 +135,14 @@ void Holder::Tend(int64_t now_ms) {
     if (*progress == Progress::kFailed) *progress = Progress::kReady;
   }
   blocks_.Tend(now_ms);
+  opens_.Tend(now_ms);
   must_leave_ |= id_ != 0 && blocks_.IsIdle();
 }
 
 // Forgetting leases is always safe: the group keeps them until it expires the holder.
 void Holder::EndTenure(int64_t now_ms) {
   blocks_.DropAll();
+  opens_.DropAll();
   shared_.BackOff(&backoff_, now_ms);
   tenure_ = shared_.random.Next64();
   id_ = sequence_ = known_recalls_ = 0;

@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "proto/metadata.pb.h"
+#include "server/cache/client_opens.h"
 #include "server/cache/held_blocks.h"
 
 namespace openefs::cache {
@@ -23,10 +24,12 @@ class Holder {
 
   // `group` is for a sender that does not route by file system.
   Holder(SharedState* shared, FileSystemId fs, GroupId group)
-      : shared_(*shared), fs_(fs), group_(group), blocks_(shared) {}
+      : shared_(*shared), fs_(fs), group_(group), blocks_(shared), opens_(shared) {}
 
   HeldBlocks& blocks() { return blocks_; }
   const HeldBlocks& blocks() const { return blocks_; }
+  ClientOpens& opens() { return opens_; }
+  const ClientOpens& opens() const { return opens_; }
 
   // Whether the leases have been renewed until now. They are kept through a gap, because the next
   // renewal succeeds only if the group has kept them too.
@@ -45,7 +48,7 @@ class Holder {
   // Returns everything with the next change, and for good.
   void Stop() { is_stopping_ = true; }
   bool has_left() const { return id_ == 0 && !change_.has_value(); }
-  bool IsIdle() const { return has_left() && blocks_.IsIdle(); }
+  bool IsIdle() const { return has_left() && blocks_.IsIdle() && opens_.empty(); }
 
  private:
   enum class Progress { kReady, kInFlight, kFailed };
@@ -59,6 +62,7 @@ class Holder {
   const FileSystemId fs_;
   const GroupId group_;
   HeldBlocks blocks_;
+  ClientOpens opens_;
   Cooldown backoff_;  // before the next tenure
   Cooldown replica_backoff_;
   bool is_stopping_ = false;

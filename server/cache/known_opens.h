@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "absl/container/flat_hash_map.h"
 #include "common/ids.h"
@@ -20,13 +21,21 @@ class KnownOpens {
   // Then a READ goes to the leader, which tells the client if the open was lost.
   static constexpr int64_t kTrustMs = 10'000;
 
+  // The open of a segment's last current file that the leader confirms if the segment succeeds.
+  struct Candidate {
+    uint64_t client_id = 0;
+    int opened_at = ReadOnlySegment::kNone;  // this OPEN's result names it
+    NamedOpen read = {};                     // or else a READ does
+  };
+
   explicit KnownOpens(Allowance* allowance) : allowance_(*allowance) {}
 
   bool Has(uint64_t client_id, const NamedOpen& open, InodeId inode, int64_t now_ms) const;
 
-  // Does nothing if there is no room. A seqid of 0 is one that is not known.
-  void Confirm(uint64_t client_id, const NamedOpen& open, InodeId inode, int64_t now_ms);
-  void Forget(uint64_t state) { opens_.erase(state); }
+  // For a segment on its way to the leader, whose READ names `read`. Forgets the opens that it
+  // ends.
+  std::optional<Candidate> Forward(const pb::SegmentRequest& request, const NamedOpen& read);
+  void OnAnswer(const Candidate& candidate, const pb::SegmentResponse& response, int64_t now_ms);
   void DropExpired(int64_t now_ms);
 
   bool empty() const { return opens_.empty(); }

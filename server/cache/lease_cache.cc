@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/container/inlined_vector.h"
 #include "absl/functional/any_invocable.h"
@@ -15,6 +16,7 @@
 #include "metadata/client/open_stateids.h"
 #include "server/cache/holder.h"
 #include "server/cache/known_opens.h"
+#include "server/cache/lease_clock.h"
 #include "server/cache/read_only_segment.h"
 #include "server/cache/result_table.h"
 
@@ -39,24 +41,19 @@ struct Pending {
   // Of a miss.
   pb::LeasedRead read = {};
   uint64_t epoch = 0;
+  InodeId target = 0;  // that its OPEN will find; 0: not known
 };
 using PendingPtr = std::unique_ptr<Pending>;
 
-bool ChangesOpens(const pb::SegmentRequest& request) {
-  const auto changes_open = [](const pb::Operation& operation) {
-    return operation.has_open() || operation.has_close() || operation.has_open_downgrade();
-  };
-  return metadata::SessionClientOf(request) != 0 &&
-         std::ranges::any_of(request.operations(), changes_open);
+bool ConcernsOpens(const pb::SegmentRequest& request) {
+  return metadata::DependsOnClaim(request) ||
+         (metadata::SessionClientOf(request) != 0 && metadata::TakesLock(request));
 }
 
-// The open of a segment's last current file that the leader confirms if the whole segment succeeds.
-struct OpenToConfirm {
-  uint64_t client_id = 0;
-  int opened_at = ReadOnlySegment::kNone;  // this OPEN's result names it
-  NamedOpen read = {};                     // or else a READ does
-
-  bool exists() const { return opened_at != ReadOnlySegment::kNone || read.state != 0; }
+// Who has to hear the leader's answer to a segment.
+struct Outstanding {
+  std::optional<ClientOpens::Ticket> ticket;
+  std::optional<KnownOpens::Candidate> open;
 };
 
 // Calls and callbacks, which run once the lock is released.
@@ -76,8 +73,8 @@ class LeaseCacheImpl final : public LeaseCache,
  public:
   LeaseCacheImpl(const LeaseCacheOptions& options, Send send, const Clock* clock, uint64_t seed)
       : send_(std::move(send)),
-        clock_(clock),
         faults_(options.faults),
+        clock_(clock),
         shared_{options, Allowance(std::max(options.max_bytes / 8, kLeastAllowanceBytes)),
                 SeededRandom(seed)},
         results_(options.max_bytes - options.max_bytes / 8) {}
@@ -87,7 +84,7 @@ class LeaseCacheImpl final : public LeaseCache,
     const FileSystemId fs_id = request->fs_id();
     if (fs_id == 0 || IsSharded(fs_id)) return send_(std::move(request), std::move(done));
     std::optional<ReadOnlySegment> segment = ReadOnlySegment::Of(*request);
-    if (!segment.has_value() && !ChangesOpens(*request)) {
+    if (!segment.has_value() && !ConcernsOpens(*request)) {
       return send_(std::move(request), std::move(done));
     }
     auto pending = std::make_unique<Pending>(
@@ -101,7 +98,7 @@ class LeaseCacheImpl final : public LeaseCache,
     if (pending->segment.has_value()) {
       Read(*fs, std::move(pending), now_ms, &later);
     } else {
-      ForwardChange(*fs, std::move(pending), &later);
+      Forward(*fs, std::move(pending), now_ms, &later);
     }
     SendDue(fs_id, *fs, now_ms, &later);
   }
@@ -116,7 +113,8 @@ class LeaseCacheImpl final : public LeaseCache,
       SendDue(fs_id, fs, now_ms, &later);
     }
     std::erase_if(file_systems_, [](const auto& each) {
-      return each.second.holder.IsIdle() && each.second.opens.empty();
+      return each.second.holder.IsIdle() && each.second.opens.empty() &&
+             each.second.waiting.empty();
     });
     if (file_systems_.empty() && results_.bytes() != 0) results_.Clear();
   }
@@ -155,11 +153,11 @@ class LeaseCacheImpl final : public LeaseCache,
     Allowance::Share memory;
     Holder holder;
     KnownOpens opens;
+    std::vector<PendingPtr> waiting;  // until the opens that they concern are registered
   };
   using TakeResponse = void (Holder::*)(const Holder::Call&, const Response&, int64_t);
 
-  // A lease has to run out while the machine is suspended, too.
-  int64_t NowMs() const { return clock_->BootNs() / 1'000'000; }
+  int64_t NowMs() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) { return clock_.NowMs(); }
 
   std::string KeyOf(const Pending& pending) const {
     if (faults_.Injects(PlantedBug::kCacheIgnoresCredentials)) return pending.segment->question;
@@ -209,19 +207,31 @@ class LeaseCacheImpl final : public LeaseCache,
     return holds_all;
   }
 
+  // As far as its session and its opens go.
+  static bool MayServe(ClientOpens& opens, const Pending& pending, int64_t now_ms) {
+    const ReadOnlySegment& segment = *pending.segment;
+    const LeaseCache::Caller& caller = pending.caller;
+    const uint64_t client = metadata::SessionClientOf(*pending.request);
+    if (segment.open_at != ReadOnlySegment::kNone)
+      return opens.WantClaim(client, now_ms) && !caller.needs_leader && !caller.may_be_retry;
+    // A local open is young, and the session was checked shortly before it.
+    if (segment.closed.state != 0) return opens.IsLocal(client, segment.closed.state);
+    return !caller.needs_leader || opens.IsLocal(client, segment.read.state);
+  }
+
   void Read(FileSystem& fs, PendingPtr pending, int64_t now_ms, Deferrals* later)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     Holder& holder = fs.holder;
     const bool holds_handles = Need(holder, pending->segment->handles, now_ms);
-    if (pending->caller.needs_leader || !holds_handles || !holder.IsValid(now_ms)) {
-      return ForwardRead(std::move(pending), later);
+    if (!holds_handles || !holder.IsValid(now_ms) || !MayServe(holder.opens(), *pending, now_ms)) {
+      return ForwardRead(fs, std::move(pending), now_ms, later);
     }
     const LeasedResultPtr result = results_.Find(pending->key);
     if (result != nullptr && now_ms < result->expires_ms) {
       if (result->answer.empty()) {
         // The replica is asked again once a grant has brought what was missing.
         if (result->inodes.empty() || !Need(holder, result->inodes, now_ms))
-          return ForwardRead(std::move(pending), later);
+          return ForwardRead(fs, std::move(pending), now_ms, later);
       } else if (HasHeld(holder, result->inodes, result->epoch, now_ms)) {
         return Answer(fs, std::move(pending), result, nullptr, now_ms, later);
       }
@@ -259,8 +269,10 @@ class LeaseCacheImpl final : public LeaseCache,
     result->inodes.assign(read.inodes().begin(), read.inodes().end());
     if (faults_.Injects(PlantedBug::kFollowerReadsUnleased))
       result->inodes = pending.segment->handles;
-    if (answer.results().rbegin()->error() == pb::FS_OK)
-      result->file = answer.registers().current();
+    if (answer.results().rbegin()->error() != pb::FS_OK) return result;
+    result->file = answer.registers().current();
+    if (const int open_at = pending.segment->open_at; open_at != ReadOnlySegment::kNone)
+      result->grounds = answer.results(open_at).open().grounds();
     return result;
   }
 
@@ -291,103 +303,108 @@ class LeaseCacheImpl final : public LeaseCache,
       Answer(*fs, std::move(pending), result, std::move(answer), now_ms, &later);
     } else {
       result->expires_ms = now_ms + shared_.options.first_backoff_ms;
-      AnswerWithoutLease(std::move(pending), read, std::move(answer), &later);
+      AnswerWithoutLease(*fs, std::move(pending), read, std::move(answer), now_ms, &later);
     }
     results_.Put(result);
     SendDue(fs_id, *fs, now_ms, &later);
+  }
+
+  // False: the leader has to run the segment, for the sake of its opens.
+  static bool ServeOpens(FileSystem& fs, const Pending& pending, const LeasedResult& result,
+                         int64_t now_ms, pb::Stateid* opened) {
+    const ReadOnlySegment& segment = *pending.segment;
+    if (!segment.UsesOpens() || result.file.inode() == 0) return true;
+    if (fs.holder.opens().Serve(*pending.request, segment, result, now_ms, opened)) return true;
+    return segment.closed.state == 0 && fs.opens.Has(metadata::SessionClientOf(*pending.request),
+                                                     segment.read, result.file.inode(), now_ms);
   }
 
   // `answer` is the result's, or null.
   void Answer(FileSystem& fs, PendingPtr pending, LeasedResultPtr result,
               std::unique_ptr<pb::SegmentResponse> answer, int64_t now_ms, Deferrals* later)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    const NamedOpen& open = pending->segment->read;
-    const uint64_t client_id = metadata::SessionClientOf(*pending->request);
-    if (open.state != 0 && result->file.inode() != 0 &&
-        !fs.opens.Has(client_id, open, result->file.inode(), now_ms)) {
-      return ForwardRead(std::move(pending), later);
+    pb::Stateid opened;
+    if (!ServeOpens(fs, *pending, *result, now_ms, &opened)) {
+      pending->target = result->file.inode();
+      return ForwardRead(fs, std::move(pending), now_ms, later);
     }
     ++(answer == nullptr ? shared_.stats.hits : shared_.stats.replica_reads);
     later->Add([pending = std::move(pending), result = std::move(result),
-                answer = std::move(answer)]() mutable {
+                answer = std::move(answer), opened = std::move(opened)]() mutable {
       if (answer == nullptr) {
         answer = std::make_unique<pb::SegmentResponse>();
         OPENEFS_CHECK(answer->ParseFromString(result->answer));
       }
-      pending->segment->Complete(*pending->request, answer.get());
+      pending->segment->Complete(*pending->request, opened, answer.get());
       pending->done(std::move(answer));
     });
   }
 
   // The replica has read an inode that is not leased. That will do if the replica leads.
-  void AnswerWithoutLease(PendingPtr pending, const pb::LeasedReadResult& read,
-                          std::unique_ptr<pb::SegmentResponse> answer, Deferrals* later)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+  void AnswerWithoutLease(FileSystem& fs, PendingPtr pending, const pb::LeasedReadResult& read,
+                          std::unique_ptr<pb::SegmentResponse> answer, int64_t now_ms,
+                          Deferrals* later) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     const ReadOnlySegment& segment = *pending->segment;
-    if (!read.is_current() || segment.read.state != 0 || !segment.IsSettledBy(*answer)) {
-      return ForwardRead(std::move(pending), later);
+    if (!read.is_current() || segment.UsesOpens() || !segment.IsSettledBy(*answer)) {
+      return ForwardRead(fs, std::move(pending), now_ms, later);
     }
     ++shared_.stats.leader_reads;
     later->Add([pending = std::move(pending), answer = std::move(answer)]() mutable {
-      pending->segment->Complete(*pending->request, answer.get());
+      pending->segment->Complete(*pending->request, pb::Stateid(), answer.get());
       pending->done(std::move(answer));
     });
   }
 
   // ---- segments for the leader
 
-  void ForwardRead(PendingPtr pending, Deferrals* later) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+  void ForwardRead(FileSystem& fs, PendingPtr pending, int64_t now_ms, Deferrals* later)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     ++shared_.stats.leader_reads;
-    const OpenToConfirm open{.client_id = metadata::SessionClientOf(*pending->request),
-                             .read = pending->segment->read};
-    SendToLeader(std::move(pending), open, later);
+    Forward(fs, std::move(pending), now_ms, later);
   }
 
-  // Of a segment with an OPEN, CLOSE or OPEN_DOWNGRADE.
-  void ForwardChange(FileSystem& fs, PendingPtr pending, Deferrals* later) {
-    const pb::SegmentRequest& request = *pending->request;
-    OpenToConfirm open{.client_id = metadata::SessionClientOf(request)};
-    for (int i = 0; i < request.operations_size(); ++i) {
-      const pb::Operation& operation = request.operations(i);
-      const bool ends = operation.has_close() || operation.has_open_downgrade();
-      if (ends || SetsCurrentFile(operation))
-        open.opened_at = operation.has_open() ? i : ReadOnlySegment::kNone;
-      if (!ends) continue;
-      const pb::Stateid& stateid = operation.has_close() ? operation.close().stateid()
-                                                         : operation.open_downgrade().stateid();
-      fs.opens.Forget(ResolveOpen(request, i, stateid).value_or(NamedOpen()).state);
+  void Forward(FileSystem& fs, PendingPtr pending, int64_t now_ms, Deferrals* later) {
+    pb::SegmentRequest& request = *pending->request;
+    Outstanding outstanding;
+    if (ConcernsOpens(request)) {
+      ClientOpens& opens = fs.holder.opens();
+      if (opens.RegisterConcerned(request, pending->target))
+        return fs.waiting.push_back(std::move(pending));
+      outstanding.ticket = opens.Forward(&request, pending->target, now_ms);
     }
-    SendToLeader(std::move(pending), open, later);
+    outstanding.open = fs.opens.Forward(
+        request, pending->segment.has_value() ? pending->segment->read : NamedOpen());
+    SendToLeader(std::move(pending), std::move(outstanding), later);
   }
 
-  void SendToLeader(PendingPtr pending, OpenToConfirm open, Deferrals* later) {
-    later->Add([this, pending = std::move(pending), open]() mutable {
-      if (!open.exists()) return send_(std::move(pending->request), std::move(pending->done));
+  void SendToLeader(PendingPtr pending, Outstanding outstanding, Deferrals* later) {
+    later->Add([this, pending = std::move(pending),
+                outstanding = std::move(outstanding)]() mutable {
+      if (!outstanding.ticket.has_value() && !outstanding.open.has_value())
+        return send_(std::move(pending->request), std::move(pending->done));
       const FileSystemId fs_id = pending->request->fs_id();
       send_(std::move(pending->request),
-            [self = shared_from_this(), fs_id, open,
+            [self = shared_from_this(), fs_id, outstanding = std::move(outstanding),
              done = std::move(pending->done)](Response response) mutable {
-              if (response.ok()) self->OnLeaderAnswer(fs_id, open, **response);
+              self->OnLeaderAnswer(fs_id, outstanding, response.ok() ? response->get() : nullptr);
               done(std::move(response));
             });
     });
   }
 
-  void OnLeaderAnswer(FileSystemId fs_id, const OpenToConfirm& open,
-                      const pb::SegmentResponse& response) {
-    const pb::FileRef& file = response.registers().current();
-    const bool succeeded = !response.results().empty() && file.snapshot() == 0 &&
-                           response.results().rbegin()->error() == pb::FS_OK;
-    NamedOpen named = open.read;
-    if (open.opened_at < response.results_size()) {
-      const pb::Stateid& stateid = response.results(open.opened_at).open().stateid();
-      named = {metadata::OpenNamedBy(stateid), stateid.seqid()};
-    }
+  // `response` is null if the outcome is unknown.
+  void OnLeaderAnswer(FileSystemId fs_id, const Outstanding& outstanding,
+                      const pb::SegmentResponse* response) {
+    Deferrals later;
     MutexLock lock(mu_);
     FileSystem* const fs = Find(fs_id);
-    if (fs == nullptr || named.state == 0) return;
-    if (!succeeded) return fs->opens.Forget(named.state);
-    fs->opens.Confirm(open.client_id, named, file.inode(), NowMs());
+    if (fs == nullptr) return;
+    const int64_t now_ms = NowMs();
+    if (outstanding.open.has_value() && response != nullptr)
+      fs->opens.OnAnswer(*outstanding.open, *response, now_ms);
+    if (outstanding.ticket.has_value())
+      fs->holder.opens().OnAnswer(*outstanding.ticket, response, now_ms);
+    SendDue(fs_id, *fs, now_ms, &later);
   }
 
   // ---- the holders' own calls
@@ -417,15 +434,24 @@ class LeaseCacheImpl final : public LeaseCache,
     if (fs == nullptr) return;
     const int64_t now_ms = NowMs();
     (fs->holder.*take)(call, response, now_ms);
+    for (PendingPtr& pending : std::exchange(fs->waiting, {})) {
+      if (response.ok() || take != &Holder::OnChanged) {
+        Forward(*fs, std::move(pending), now_ms, &later);
+        continue;
+      }
+      later.Add([pending = std::move(pending)] {
+        pending->done(absl::UnavailableError("an open could not be registered"));
+      });
+    }
     SendDue(fs_id, *fs, now_ms, &later);
   }
 
   // Constant.
   const Send send_;
-  const Clock* const clock_;
   const FaultHook faults_;
 
   mutable Mutex mu_;
+  LeaseClock clock_ ABSL_GUARDED_BY(mu_);
   SharedState shared_ ABSL_GUARDED_BY(mu_);
   ResultTable results_ ABSL_GUARDED_BY(mu_);
   std::map<FileSystemId, FileSystem> file_systems_ ABSL_GUARDED_BY(mu_);

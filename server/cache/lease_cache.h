@@ -1,8 +1,8 @@
-// Serves segments that only read under leases (docs/internals/leases.md).
+// Serves segments that only read, and read-only opens, under leases (docs/internals/leases.md).
 //
 //   Execute -> a result whose inodes have been leased ever since   -> answer
 //           -> its handles are leased: the zone's replica reads    -> keep, answer
-//           -> anything else: the leader
+//           -> anything else: the leader, once it knows the opens that the segment concerns
 //
 // It has no thread and no timer, so the simulator runs it as it is.
 #pragma once
@@ -27,15 +27,19 @@ class LeaseCache {
   struct Caller {
     // The leader has not seen the session lately. It alone knows whether the session still exists.
     bool needs_leader = false;
+    // An earlier copy of the request may have reached the leader, whose slot has its result.
+    bool may_be_retry = false;
   };
 
   struct Stats {
     uint64_t hits = 0;
     uint64_t replica_reads = 0;  // misses that a replica answered under a lease
     uint64_t leader_reads = 0;   // reads that no lease covered
-    uint64_t grants = 0;         // of blocks
-    uint64_t recalls = 0;        // of blocks or everything
-    uint64_t expiries = 0;       // how often the leases of a file system were lost
+    uint64_t local_opens = 0;
+    uint64_t registered_opens = 0;  // of those
+    uint64_t grants = 0;            // of blocks
+    uint64_t recalls = 0;           // of blocks, clients or everything
+    uint64_t expiries = 0;          // how often the leases of a file system were lost
     // Now:
     uint64_t blocks = 0;
     uint64_t bytes = 0;
@@ -48,10 +52,11 @@ class LeaseCache {
   virtual void Execute(std::unique_ptr<pb::SegmentRequest> request, Caller caller,
                        metadata::SegmentCallback done) = 0;
 
-  // Several times a second: returns what is idle, and repeats calls that have failed.
+  // Several times a second: registers opens, returns what is idle, and repeats calls that have
+  // failed.
   virtual void Tend() = 0;
 
-  // For an orderly stop: returns all leases, and requests no more.
+  // For an orderly stop: registers all opens, returns all leases, and requests no more.
   virtual void Leave() = 0;
   virtual bool HasLeft() const = 0;
 

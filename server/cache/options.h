@@ -19,6 +19,10 @@ struct LeaseCacheOptions {
   uint32_t quiet_ms = 1'000;
   // Unused blocks are returned, so that their writers need no recall.
   int64_t idle_ms = 60'000;
+  // Most opens end sooner, and then the leader never hears of them.
+  int64_t register_after_ms = 1'000;
+  // An unused claim is returned, so that its client need not reclaim if the front-end fails.
+  int64_t idle_claim_ms = 10'000;
   // After a recall nothing is requested again for the first of these. It doubles up to the second.
   int64_t first_backoff_ms = 1'000;
   int64_t last_backoff_ms = 60'000;

@@ -8,6 +8,8 @@
 #include "google/protobuf/io/coded_stream.h"
 #include "google/protobuf/wire_format_lite.h"
 #include "metadata/client/open_stateids.h"
+#include "metadata/contract/inode_leases.h"
+#include "proto/nfs4.h"
 
 namespace openefs::cache {
 namespace {
@@ -25,6 +27,13 @@ void AppendField(int number, const google::protobuf::MessageLite& value, std::st
   message->resize(message->size() + bytes);
   value.SerializeWithCachedSizesToArray(
       reinterpret_cast<uint8_t*>(message->data() + message->size() - bytes));
+}
+
+bool OnlyReads(const pb::Open& open) {
+  return open.share_access() == nfs4::OPEN4_SHARE_ACCESS_READ && open.share_deny() == 0 &&
+         open.create_mode() == pb::Open::NO_CREATE && !open.has_delegation() && !open.reclaim() &&
+         open.delegate_for_ms() == 0 && open.owner().owner().size() <= nfs4::NFS4_OPAQUE_LIMIT &&
+         open.name() != kSnapshotDirectoryName;
 }
 
 // A quick look, before anything is serialized.
@@ -45,6 +54,10 @@ bool MayOnlyRead(const pb::Operation& operation) {
       return !operation.get_attr().want_usage() && !operation.get_attr().want_quotas();
     case pb::Operation::kReadDir:
       return !operation.read_dir().want_usage();
+    case pb::Operation::kOpen:
+      return OnlyReads(operation.open());
+    case pb::Operation::kClose:
+      return true;
     default:
       return false;
   }
@@ -63,7 +76,7 @@ class Translation {
     for (int i = 0; i < request_.operations_size(); ++i) {
       if (!Add(i, request_.operations(i))) return std::nullopt;
     }
-    if (segment_.read.state != 0 && metadata::SessionClientOf(request_) == 0) return std::nullopt;
+    if (segment_.UsesOpens() && metadata::SessionClientOf(request_) == 0) return std::nullopt;
     return std::move(segment_);
   }
 
@@ -84,10 +97,12 @@ class Translation {
 
   bool Add(int position, const pb::Operation& operation) {
     if (SetsCurrentFile(operation)) {
-      if (segment_.read_at != kNone) return false;
+      if (std::min({segment_.open_at, segment_.read_at, segment_.close_at}) != kNone) return false;
       segment_.keeps_current_file = false;
     }
+    if (operation.has_open()) return AddOpen(position, operation.open());
     if (operation.has_read_plan()) return AddRead(position, operation.read_plan());
+    if (operation.has_close()) return AddClose(position, operation.close());
     if (operation.has_put_file() && !AddHandle(operation.put_file().file())) return false;
     if (operation.has_put_root()) {
       if (operation.put_root().fs_id() != request_.fs_id()) return false;
@@ -96,19 +111,40 @@ class Translation {
     return Append(operation);
   }
 
+  bool AddOpen(int position, const pb::Open& open) {
+    segment_.open_at = position;
+    pb::Operation check;
+    check.mutable_check_open()->set_claim(open.claim());
+    check.mutable_check_open()->set_name(open.name());
+    return Append(check);
+  }
+
   // Whoever may read without an open may read with one. The leader decides the other cases.
   bool AddRead(int position, const pb::ReadPlan& read) {
-    if (segment_.read_at != kNone) return false;
+    if (segment_.read_at != kNone || segment_.close_at != kNone) return false;
     segment_.read_at = position;
-    if (!metadata::IsAnonymousStateid(read.stateid())) {
+    const bool follows_open =
+        segment_.open_at != kNone && metadata::IsCurrentStateid(read.stateid());
+    if (!follows_open && !metadata::IsAnonymousStateid(read.stateid())) {
       const std::optional<NamedOpen> open = ResolveOpen(request_, position, read.stateid());
-      if (!open.has_value()) return false;
+      if (!open.has_value() || segment_.open_at != kNone) return false;
       segment_.read = *open;
     }
     pb::Operation anonymous;
     anonymous.mutable_read_plan()->set_offset(read.offset());
     anonymous.mutable_read_plan()->set_count(read.count());
     return Append(anonymous);
+  }
+
+  bool AddClose(int position, const pb::Close& close) {
+    const std::optional<NamedOpen> open = ResolveOpen(request_, position, close.stateid());
+    if (!open.has_value() || !metadata::IsLeasedState(open->state)) return false;
+    if (segment_.open_at != kNone || segment_.close_at != kNone) return false;
+    segment_.close_at = position;
+    segment_.closed = *open;
+    pb::Operation nothing;
+    nothing.mutable_get_file();
+    return Append(nothing);
   }
 
   bool Append(const pb::Operation& operation) {
@@ -163,13 +199,13 @@ bool ReadOnlySegment::IsSettledBy(const pb::SegmentResponse& answer) const {
     case pb::FS_NOENT:
     case pb::FS_ACCESS:
     case pb::FS_NOXATTR:
-      return last < read_at;  // an open may allow a READ that the mode does not
+      return last <= open_at && last < read_at && last < close_at;  // so no open has been touched
     default:
       return false;
   }
 }
 
-void ReadOnlySegment::Complete(const pb::SegmentRequest& request,
+void ReadOnlySegment::Complete(const pb::SegmentRequest& request, const pb::Stateid& opened,
                                pb::SegmentResponse* answer) const {
   const pb::Registers& before = request.registers();
   pb::Registers& after = *answer->mutable_registers();
@@ -177,6 +213,15 @@ void ReadOnlySegment::Complete(const pb::SegmentRequest& request,
   if (before.has_saved_stateid()) *after.mutable_saved_stateid() = before.saved_stateid();
   if (keeps_current_file && before.has_current_stateid()) {
     *after.mutable_current_stateid() = before.current_stateid();
+  }
+  if (answer->results().rbegin()->error() != pb::FS_OK) return;
+  if (open_at != kNone) {
+    *answer->mutable_results(open_at)->mutable_open()->mutable_stateid() = opened;
+    *after.mutable_current_stateid() = opened;
+  }
+  if (close_at != kNone) {
+    *after.mutable_current_stateid() = metadata::InvalidStateid();
+    *answer->mutable_results(close_at)->mutable_stateid() = after.current_stateid();
   }
 }
 

@@ -1,4 +1,5 @@
-// A segment seen as a question whose answer depends on nothing but the rows of some inodes.
+// A segment seen as a question whose answer depends on nothing but the rows of some inodes, and
+// the opens that it makes, uses or closes on the side.
 #pragma once
 
 #include <cstdint>
@@ -33,17 +34,24 @@ struct ReadOnlySegment {
   // Nothing: only the leader can run it.
   static std::optional<ReadOnlySegment> Of(const pb::SegmentRequest& request);
 
+  bool UsesOpens() const { return open_at != kNone || read.state != 0 || closed.state != 0; }
+
   // Whether the replica's answer to `question` settles what the leader would answer to the segment.
   bool IsSettledBy(const pb::SegmentResponse& answer) const;
-  // Turns that answer into the leader's.
-  void Complete(const pb::SegmentRequest& request, pb::SegmentResponse* answer) const;
+  // Turns that answer into the leader's. `opened` is the stateid for a successful OPEN.
+  void Complete(const pb::SegmentRequest& request, const pb::Stateid& opened,
+                pb::SegmentResponse* answer) const;
 
-  // A serialized SegmentRequest with the current file and the operations. READ has the anonymous
-  // stateid.
+  // A serialized SegmentRequest with the current file and the operations. OPEN has become
+  // CheckOpen, READ has the anonymous stateid, and CLOSE does nothing.
   std::string question;
   absl::InlinedVector<InodeId, 2> handles;  // the files that it names by handle
-  int read_at = kNone;                      // the READ concerns the segment's last current file
-  NamedOpen read;                           // unless the READ is anonymous
+  // Positions of these operations, which all concern the segment's last current file.
+  int open_at = kNone;
+  int read_at = kNone;
+  int close_at = kNone;
+  NamedOpen read;  // unless READ is anonymous, or follows the OPEN
+  NamedOpen closed;
   bool keeps_current_file = true;
 };
 

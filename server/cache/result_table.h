@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "common/ids.h"
 #include "proto/common.pb.h"
+#include "proto/inode_lease.pb.h"
 
 namespace openefs::cache {
 
@@ -22,6 +23,7 @@ struct LeasedResult {
   std::string answer;
   absl::InlinedVector<InodeId, 2> inodes;  // that it was read from
   pb::FileRef file;                        // current at its end; unset: an operation failed
+  pb::OpenGrounds grounds;                 // of its OPEN
   uint64_t epoch = 0;                      // when the question was sent
   int64_t expires_ms = INT64_MAX;
 };

@@ -18,7 +18,7 @@ struct CacheCounter {
   metrics::Counter* counter;
 };
 
-const std::array<CacheCounter, 6>& CacheCounters() {
+const std::array<CacheCounter, 8>& CacheCounters() {
   const auto reads = [](const char* source) {
     return &metrics::GetCounter("openefs_nfs_lease_reads_total",
                                 "Operation batches that only read, by who answered them",
@@ -28,10 +28,13 @@ const std::array<CacheCounter, 6>& CacheCounters() {
     return &metrics::GetCounter("openefs_nfs_lease_events_total",
                                 "What happened to this front-end's leases", {{"event", event}});
   };
-  static const std::array<CacheCounter, 6> kCounters = {{
+  static const std::array<CacheCounter, 8> kCounters = {{
       {&CacheStats::hits, reads("cache")},
       {&CacheStats::replica_reads, reads("replica")},
       {&CacheStats::leader_reads, reads("leader")},
+      {&CacheStats::local_opens,
+       &metrics::GetCounter("openefs_nfs_local_opens_total", "Files opened without the leader")},
+      {&CacheStats::registered_opens, events("registration")},
       {&CacheStats::grants, events("grant")},
       {&CacheStats::recalls, events("recall")},
       {&CacheStats::expiries, events("expiry")},

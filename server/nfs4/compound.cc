@@ -131,6 +131,7 @@ awaitable<void> RunInSlot(CompoundContext& context, DecodedCompound& compound,
   const ReplyLimit limit = LimitOf(session, sequence.cache_this);
   nfsstat4 checked = NFS4_OK;
   if (MustRenewApart(context, compound)) checked = co_await RenewLease(context);
+  if (checked == NFS4_OK && session.may_be_in_doubt) checked = co_await CheckDoubt(context);
   if (checked != NFS4_OK) {
     end->outcome = checked == NFS4ERR_DELAY ? SlotOutcome::kUndecided : SlotOutcome::kForget;
     end->reply = FirstFailed(compound, checked);
@@ -138,7 +139,7 @@ awaitable<void> RunInSlot(CompoundContext& context, DecodedCompound& compound,
   }
   if (LacksPathForNotice(context, compound)) session.misses_path = true;
   CompoundReply reply(compound.tag);
-  EncodeSequenceResult(sequence, &session, context.services->clock().MonotonicMs(), reply.writer());
+  EncodeSequenceResult(sequence, context, reply.writer());
   if (reply.writer().size() > limit.bytes) {
     end->reply = FirstFailed(compound, limit.status);
     co_return;
@@ -206,6 +207,7 @@ awaitable<ReplyBody> RunInSession(CompoundContext& context, DecodedCompound& com
     switch (verdict.kind) {
       case SlotVerdict::Kind::kExecute:
         context.earlier_blobs = std::move(verdict.blobs);
+        context.may_be_retry = verdict.may_be_retry;
         co_return co_await ExecuteInSlot(context, compound, sequence, verdict.run);
       case SlotVerdict::Kind::kReplay:
         co_return std::move(verdict.reply);

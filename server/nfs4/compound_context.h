@@ -66,6 +66,8 @@ struct CompoundContext {
   uint64_t client_id = 0;
   // By which the metadata knows the request again; without one, nothing of it is kept.
   std::optional<pb::SlotRef> slot;
+  bool may_be_retry = false;  // as in SlotVerdict
+  bool is_in_doubt = false;   // the client had to reclaim its opens when the COMPOUND came
 
   // The registers after the last run, as the metadata left them; sent with the next. An operation
   // that ended its run may change them.

@@ -87,7 +87,8 @@ cache::LeaseCache::Caller CallerOf(const CompoundContext& context, int64_t now_n
   constexpr int64_t kCheckSessionNs = 1'000'000'000;
   const Session* const session = context.session.get();
   if (session == nullptr) return {};
-  return {.needs_leader = now_ns - session->renewed_ns > kCheckSessionNs};
+  return {.needs_leader = now_ns - session->renewed_ns > kCheckSessionNs,
+          .may_be_retry = context.may_be_retry};
 }
 
 // Data that reached the data nodes count as written even if the file did not take them, or refused
@@ -415,6 +416,11 @@ boost::asio::awaitable<void> CompoundRunner::FinishOne(DecodedOperation& decoded
 
 void CompoundRunner::FinishFailed(DecodedOperation& decoded, const pb::OperationResult& result) {
   if (run_has_slot_ && FailSequence(result.error())) return;
+  // That may be what a client in doubt is put off with. Its next request finds out.
+  if ((result.error() == pb::FS_DELAY || result.error() == pb::FS_GRACE) &&
+      context_.session != nullptr && !IsSharded(context_.session->fs_id)) {
+    context_.session->may_be_in_doubt = true;
+  }
   ended_here_ = !run_mutates_;
   const auto opcode = static_cast<nfs_opnum4>(decoded.opcode);
   const bool refused_here = result.error() == pb::FS_REFUSED && refused_in_turn_ != NFS4_OK;

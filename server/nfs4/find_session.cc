@@ -77,6 +77,7 @@ awaitable<FoundSession> FindSession(const CompoundContext& context, std::string_
 void NoteSession(Services& services, const std::shared_ptr<Session>& session,
                  const pb::SessionInfo& info) {
   session->back->Configure(info.back_channel(), false);
+  if (info.is_in_doubt()) session->may_be_in_doubt = true;
   const bool is_called = services.read_delegations() && info.delegations() > 0;
   services.sessions().NoteDelegations(session, is_called, info.revoked_delegations() > 0);
   // The front-end that could call the client may have died. A recall must not have to wait for the
@@ -114,6 +115,20 @@ awaitable<nfsstat4> RenewLease(const CompoundContext& context) {
   const nfsstat4 status = co_await CheckSession(*context.services, context.session, &*context.slot);
   if (status == NFS4_OK) context.session->renewed_ns = asked_ns;
   co_return status == NFS4ERR_DELAY&& MayRenewLease(context, asked_ns) ? NFS4_OK : status;
+}
+
+awaitable<nfsstat4> CheckDoubt(CompoundContext& context) {
+  Session& session = *context.session;
+  const std::optional<pb::OperationResult> result =
+      co_await AskAbout(*context.services, session.fs_id, session.id, /*host=*/0, &*context.slot);
+  if (!result.has_value()) co_return NFS4ERR_DELAY;
+  if (result->error() == pb::FS_BADSESSION) {
+    context.services->sessions().Erase(session.id);
+    co_return NFS4ERR_BADSESSION;
+  }
+  if (result->error() != pb::FS_OK) co_return NFS4ERR_DELAY;
+  session.may_be_in_doubt = context.is_in_doubt = result->session().is_in_doubt();
+  co_return NFS4_OK;
 }
 
 awaitable<bool> TakeCallbackSlot(Services& services, Session& session) {

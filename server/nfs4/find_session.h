@@ -44,6 +44,10 @@ bool MayRenewLease(const CompoundContext& context, int64_t asked_ns);
 // CheckSession does. Where the metadata does not answer, MayRenewLease decides.
 boost::asio::awaitable<nfsstat4> RenewLease(const CompoundContext& context);
 
+// Sets context.is_in_doubt. The metadata is asked each time, because a client that is told once
+// more after its reclaim gives up its locks. Errors as CheckSession.
+boost::asio::awaitable<nfsstat4> CheckDoubt(CompoundContext& context);
+
 // Gives the back channel of a session that was made elsewhere a slot that only this front-end uses.
 // False: the metadata does not answer.
 boost::asio::awaitable<bool> TakeCallbackSlot(Services& services, Session& session);

@@ -1,6 +1,7 @@
 #include "server/nfs4/sequence.h"
 
 #include "server/nfs4/operation_table.h"
+#include "server/nfs4/services.h"
 #include "server/nfs4/synchronous_operation.h"
 
 namespace openefs::nfs4 {
@@ -52,10 +53,12 @@ uint32_t CallbackFlags(Session* session, int64_t now_ms) {
   return session->back->lost() ? SEQ4_STATUS_BACKCHANNEL_FAULT : SEQ4_STATUS_CB_PATH_DOWN_SESSION;
 }
 
-uint32_t StatusFlags(Session* session, int64_t now_ms) {
+uint32_t StatusFlags(const CompoundContext& context) {
+  Session* const session = context.session.get();
   const bool revoked = session->has_revoked.load(std::memory_order_relaxed);
   return (revoked ? uint32_t{SEQ4_STATUS_RECALLABLE_STATE_REVOKED} : 0) |
-         CallbackFlags(session, now_ms);
+         (context.is_in_doubt ? uint32_t{SEQ4_STATUS_RESTART_RECLAIM_NEEDED} : 0) |
+         CallbackFlags(session, context.services->clock().MonotonicMs());
 }
 
 }  // namespace
@@ -64,8 +67,9 @@ const SequenceArguments& SequenceArgumentsOf(const Operation& operation) {
   return static_cast<const Sequence&>(operation).arguments;
 }
 
-void EncodeSequenceResult(const SequenceArguments& arguments, Session* session, int64_t now_ms,
+void EncodeSequenceResult(const SequenceArguments& arguments, const CompoundContext& context,
                           xdr::Writer& reply) {
+  const Session* const session = context.session.get();
   reply.U32(OP_SEQUENCE);
   reply.U32(NFS4_OK);
   reply.FixedOpaque(arguments.session_id);
@@ -73,7 +77,7 @@ void EncodeSequenceResult(const SequenceArguments& arguments, Session* session, 
   reply.U32(arguments.slot);
   reply.U32(session->slots - 1);  // sr_highest_slotid
   reply.U32(session->slots - 1);  // sr_target_highest_slotid
-  reply.U32(StatusFlags(session, now_ms));
+  reply.U32(StatusFlags(context));
 }
 
 OPENEFS_NFS_OPERATION(Sequence);

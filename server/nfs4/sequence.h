@@ -23,7 +23,7 @@ struct SequenceArguments {
 const SequenceArguments& SequenceArgumentsOf(const Operation& operation);
 
 // The whole result of a SEQUENCE that went well, opcode and status included.
-void EncodeSequenceResult(const SequenceArguments& arguments, Session* session, int64_t now_ms,
+void EncodeSequenceResult(const SequenceArguments& arguments, const CompoundContext& context,
                           xdr::Writer& reply);
 
 }  // namespace openefs::nfs4

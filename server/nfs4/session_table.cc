@@ -120,6 +120,11 @@ SlotVerdict Session::BeginIdle(Slot& slot, const SlotRequest& request) {
 
 SlotVerdict Session::Start(Slot& slot, const SlotRequest& request) {
   DropKept(slot);
+  // A client sends a request again on a new connection, or after NFS4ERR_DELAY.
+  const bool is_new = slot.known && StepsAhead(request.sequence_id, slot.sequence_id) == 1 &&
+                      request.connection_id <= slot.newest_connection_id &&
+                      request.sequence_id != slot.undecided.sequence_id;
+  slot.newest_connection_id = std::max(slot.newest_connection_id, request.connection_id);
   slot.running = true;
   slot.previous = {slot.known, slot.sequence_id, slot.fingerprint, slot.connection_id};
   slot.known = true;
@@ -127,6 +132,7 @@ SlotVerdict Session::Start(Slot& slot, const SlotRequest& request) {
   slot.fingerprint = request.fingerprint;
   slot.connection_id = request.connection_id;
   SlotVerdict verdict = {.kind = SlotVerdict::Kind::kExecute, .run = {request.slot, ++slot.runs}};
+  verdict.may_be_retry = !is_new;
   const auto undecided = std::exchange(slot.undecided, {});
   if (undecided.sequence_id == request.sequence_id &&
       undecided.fingerprint == request.fingerprint) {

@@ -69,6 +69,7 @@ struct SlotVerdict {
   ReplyBody reply = nullptr;
   // kExecute:
   SlotRun run = {};
+  bool may_be_retry = false;  // the client may have sent it before, here or elsewhere
   std::vector<datastore::WrittenBlob> blobs =
       {};  // of the same request, when it was left undecided
 };
@@ -138,6 +139,8 @@ struct Session {
   std::atomic<bool> misses_path{false};
   std::atomic<bool> asked_for_path{false};  // since it last had one
   std::atomic<bool> missed_recall{false};   // once, for want of one
+  // The client may have to reclaim its opens. While this is set, each request asks the metadata.
+  std::atomic<bool> may_be_in_doubt{false};
   // When the client was last told that it cannot be called back.
   std::atomic<int64_t> complained_ms{0};
   // An OPEN that asks for a delegation may wait for the log. Once none was granted, the next one
@@ -158,6 +161,7 @@ struct Session {
     uint32_t sequence_id = 0;
     uint64_t fingerprint = 0;
     uint64_t connection_id = 0;  // 0: the slot was not used yet
+    uint64_t newest_connection_id = 0;
     ReplyBody kept;
     size_t kept_bytes = 0;
     // While running: what to go back to unless it ends with kDone; and who waits for it.

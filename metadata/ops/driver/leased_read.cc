@@ -61,7 +61,8 @@ class RecordingSnapshot final : public KvSnapshot {
 bool MayEnterSnapshots(const pb::SegmentRequest& request) {
   const auto enters = [](const pb::Operation& operation) {
     return operation.put_file().file().snapshot() != 0 ||
-           operation.lookup().name() == kSnapshotDirectoryName;
+           operation.lookup().name() == kSnapshotDirectoryName ||
+           operation.check_open().name() == kSnapshotDirectoryName;
   };
   return request.registers().current().snapshot() != 0 ||
          std::ranges::any_of(request.operations(), enters);

@@ -419,7 +419,7 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
                            replay.reclaim_until_ms()};
   context.counts_owners = IsReplayKey(request.slot());
   context.fs_id = request.fs_id();
-  context.claim = request.claim();
+  context.segment = &request;
   if (request.has_audit() && request.fs_id() != 0 && environment.rules >= kRulesFileAudit)
     context.audit = &request.audit();
   std::optional<ShardVisit> visit;
@@ -528,7 +528,7 @@ void ReadSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segm
                            has_session ? ClientOfSession(request.slot().session_id()) : 0};
   context.counts_owners = counts_owners;
   context.fs_id = request.fs_id();
-  context.claim = request.claim();
+  context.segment = &request;
   context.is_leased_read = request.has_leased_read();
   std::optional<ShardVisit> visit;
   if (IsShardVisit(request)) context.visit = &visit.emplace(ShardVisit{request, *response, true});

@@ -43,6 +43,7 @@
 #include "metadata/ops/io/seek.h"
 #include "metadata/ops/io/write_commit.h"
 #include "metadata/ops/leases/change_leases.h"
+#include "metadata/ops/leases/check_open.h"
 #include "metadata/ops/leases/expire_leases.h"
 #include "metadata/ops/leases/watch_leases.h"
 #include "metadata/ops/maintenance/apply_lifecycle.h"
@@ -189,6 +190,7 @@ using AllOperations = OperationList<
     ChangeRecordsOp,
     CheckBlobsOp,
     CheckClientOp,
+    CheckOpenOp,
     CloneRangeOp,
     CloseOp,
     CommitMergeOp,

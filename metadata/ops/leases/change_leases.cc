@@ -122,10 +122,9 @@ void GrantWanted(OperationContext& context, const pb::ChangeLeases& change, Leas
     holder->Grant(block, QuietInodes(context, block, change.quiet_ms()) &
                              ~RecalledInodes(txn, context.fs_id, block));
   }
-  if (!AllowsLeasedOpens(context)) return;
   for (const pb::ClientClaim& claim : change.wanted_clients()) {
     const uint64_t client = claim.client_id();
-    if (txn.Contains(keys::Client(client)) && ListOpensOfClient(txn, client).has_value())
+    if (MayBeClaimed(context, client) && ListOpensOfClient(txn, client).has_value())
       holder->Claim(claim);
   }
 }

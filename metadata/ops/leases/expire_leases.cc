@@ -1,5 +1,6 @@
 #include "metadata/ops/leases/expire_leases.h"
 
+#include "metadata/state/doubts.h"
 #include "metadata/state/inode_leases.h"
 #include "metadata/state/leased_opens.h"
 
@@ -12,6 +13,7 @@ pb::FsError ExpireLeasesOp::Apply(OperationContext& context, const Request& requ
   auto holder = LeaseHolder::Find(context.txn, request.fs_id(), request.holder());
   if (!holder.has_value()) return pb::FS_EXPIRED;
   NoteLostOpens(context, request.fs_id(), *holder);
+  BeginDoubts(context, request.fs_id(), *holder);
   holder->Remove();
   return pb::FS_OK;
 }

@@ -4,6 +4,7 @@
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/state/access_check.h"
 #include "metadata/state/delegations.h"
+#include "metadata/state/doubts.h"
 #include "metadata/state/file_audit.h"
 #include "metadata/state/quota_limits.h"
 
@@ -31,6 +32,9 @@ pb::FsError SetAttrOp::Apply(OperationContext& context, const Request& request,
   Inode inode;
   if (pb::FsError error = LoadCurrent(context, &inode); error != pb::FS_OK) return error;
   const pb::FileAuditEvent::Permissions before = PermissionsOf(inode);
+  const pb::AttributeChange& change = request.change();
+  if (change.has_mode() || change.has_uid() || change.has_gid())
+    RememberPermissions(context, inode);
   // Size first: a mode in the same request has the last word on the set-id bits.
   if (request.change().has_size()) {
     if (pb::FsError error = SetSize(context, request, &inode); error != pb::FS_OK) return error;

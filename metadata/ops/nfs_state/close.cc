@@ -8,10 +8,11 @@ namespace openefs::metadata {
 namespace {
 
 // An open that a front-end made may have been lost with it. Or this is a retry, and that front-end
-// has closed it. Only a sender that still opens files for the client knows better.
+// has closed it.
 bool MayHaveEndedElsewhere(const OperationContext& context, const pb::Stateid& stateid) {
   return UnknownLeasedOpen(context, stateid) != 0 &&
-         (ClaimantOf(context) != Claimant::kSender ||
+         (context.environment.rules >= kRulesLocalOpens ||
+          ClaimantOf(context) != Claimant::kSender ||
           MayHaveLostOpens(context, context.registers.current()));
 }
 

@@ -7,6 +7,7 @@
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/client_table.h"
+#include "metadata/state/doubts.h"
 #include "metadata/state/file_audit.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/tunnel_clients.h"
@@ -52,6 +53,22 @@ void MakeSession(OperationContext& context, const pb::CreateSession& request,
   context.txn.Put(keys::SessionByClient(client->client_id(), answer->session_id()), "");
 }
 
+// Linux lists what to reclaim when it is first told, and so misses the opens whose replies are
+// still on their way. It has all replies when it asks for a session, and FS_STALE_CLIENTID makes it
+// list again. So every other attempt is refused. It never destroys the sessions that it leaves.
+pb::FsError BeginReclaim(Transaction& txn, pb::ClientRecord* client) {
+  if (!client->doubt().was_refused()) {
+    client->mutable_doubt()->set_was_refused(true);
+    PutClient(txn, *client);
+    return pb::FS_STALE_CLIENTID;
+  }
+  RemoveSessions(txn, client->client_id());
+  client->set_sessions(0);
+  client->mutable_doubt()->set_was_refused(false);
+  client->mutable_doubt()->set_is_reclaiming(true);
+  return pb::FS_OK;
+}
+
 }  // namespace
 
 pb::FsError CreateSessionOp::Apply(OperationContext& context, const Request& request,
@@ -69,6 +86,11 @@ pb::FsError CreateSessionOp::Apply(OperationContext& context, const Request& req
   if (request.sequence_id() != client->sequence_id()) return pb::FS_SEQ_MISORDERED;
   if (!Clipped(request.fore_channel())) return pb::FS_INVAL;
   pb::CreateSessionResult answer;
+  if (IsInDoubt(context, *client)) {
+    if (const pb::FsError error = BeginReclaim(context.txn, &*client); error != pb::FS_OK)
+      return error;
+    answer.set_is_in_doubt(true);
+  }
   if (!client->confirmed()) {
     if (client->uid() != context.credentials.uid()) return pb::FS_CLID_INUSE;
     // Entries count the rows that they read, and earlier builds read this one twice.

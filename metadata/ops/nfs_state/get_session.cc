@@ -7,6 +7,7 @@
 #include "metadata/state/client_instance.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
+#include "metadata/state/doubts.h"
 #include "metadata/state/residence.h"
 
 namespace openefs::metadata {
@@ -29,6 +30,7 @@ pb::FsError GetSessionOp::Apply(OperationContext& context, const Request& reques
   if (context.environment.rules >= kRulesExclusiveCreator) {
     info->set_client_instance(InstanceOf(*client));
   }
+  info->set_is_in_doubt(IsInDoubt(context, *client));
   info->set_shared(session.shared());
   const pb::ClientDelegationsRecord held = CountDelegations(context.txn, session.client_id());
   info->set_delegations(held.held());

@@ -10,6 +10,8 @@
 #include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_table.h"
+#include "metadata/state/delegation_table.h"
+#include "metadata/state/doubts.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/lock_table.h"
 #include "metadata/state/share.h"
@@ -65,6 +67,16 @@ pb::FsError FindKnownHolder(const OperationContext& context, const pb::Lock& req
   OPENEFS_CHECK(context.txn.GetRecord(keys::State(holder->lock.record.open_state()), &open));
   holder->share_access = open.share_access();
   return pb::FS_OK;
+}
+
+// No lock is ever lost that could be reclaimed, except those that a client in doubt has taken by
+// itself under a delegation. It takes no others until it has reclaimed its opens.
+pb::FsError CheckGrace(const OperationContext& context, const pb::Lock& request) {
+  if (!IsInDoubt(context)) return request.reclaim() ? pb::FS_NO_GRACE : pb::FS_OK;
+  if (!request.reclaim()) return pb::FS_GRACE;
+  return HoldsDelegation(context.txn, context.client_id, context.registers.current())
+             ? pb::FS_OK
+             : pb::FS_RECLAIM_BAD;
 }
 
 // In a file that has as many ranges as it may, those of lapsed clients are in everybody's way.
@@ -124,7 +136,8 @@ pb::FsError LockOp::Apply(OperationContext& context, const Request& request,
   ByteRange range;
   pb::FsError error = MakeByteRange(request.range(), &range);
   if (error != pb::FS_OK) return error;
-  if (request.reclaim()) return pb::FS_NO_GRACE;  // nothing is ever lost that could be reclaimed
+  error = CheckGrace(context, request);
+  if (error != pb::FS_OK) return error;
   Holder holder;
   error = request.new_owner() ? FindNewHolder(context, request, &holder)
                               : FindKnownHolder(context, request, &holder);

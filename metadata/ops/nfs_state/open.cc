@@ -4,14 +4,18 @@
 
 #include "common/check.h"
 #include "common/crc64.h"
+#include "metadata/contract/named_states.h"
 #include "metadata/ops/namespace/attributes.h"
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
+#include "metadata/state/access_check.h"
 #include "metadata/state/client_instance.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
 #include "metadata/state/delegations.h"
+#include "metadata/state/doubts.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/orphans.h"
@@ -189,21 +193,26 @@ void AddShares(const pb::Open& request, pb::StateRecord* record) {
   record->set_access_history(record->access_history() | 1u << request.share_access());
   record->set_deny_history(record->deny_history() | 1u << request.share_deny());
   record->set_seqid(NextSeqid(record->seqid()));
+  record->clear_opened_in();
 }
 
 // What the caller must keep for the open's access to last (metadata/state/access_check.h). A file's
 // owner needs nothing, since the owner could change the mode.
-void AddGrounds(const OperationContext& context, const pb::Open& request, const Target& target,
-                pb::StateRecord* open) {
-  if (context.environment.rules < kRulesRevokedRights) return;
-  const pb::Credentials& who = context.credentials;
-  const pb::InodeRecord& file = target.file.record;
-  if (IsSuperuser(who)) return open->set_as_superuser(true);
-  if (who.uid() == file.uid()) return;
-  if (InGroup(who, file.gid())) {
-    open->set_as_member_of(file.gid());
-    if (!open->counted()) open->set_opened_by(who.uid());
+pb::OpenGrounds GroundsOf(const pb::Credentials& who, const pb::InodeRecord& file) {
+  pb::OpenGrounds grounds;
+  grounds.set_as_superuser(IsSuperuser(who));
+  if (!IsSuperuser(who) && who.uid() != file.uid() && InGroup(who, file.gid())) {
+    grounds.set_as_member_of(file.gid());
+    grounds.set_opened_by(who.uid());
   }
+  return grounds;
+}
+
+void NoteGrounds(const OperationContext& context, const pb::Open& request, const Target& target,
+                 pb::StateRecord* open) {
+  if (context.environment.rules < kRulesRevokedRights) return;
+  AddGrounds(GroundsOf(context.credentials, target.file.record), open);
+  if (OwnerOrSuperuser(context.credentials, target.file.record)) return;
   // Linux cannot give a delegation back if its claim is refused.
   if (request.has_delegation() && CheckPermission(context, request, target.file) != pb::FS_OK) {
     open->set_unchecked(true);
@@ -222,13 +231,16 @@ pb::FsError OpenState(OperationContext& context, const pb::Open& request, const 
   }
   if (known.has_value()) {
     *open = *std::move(known);
+    // The retry of an OPEN that a front-end has answered, whose slot has no result.
+    const uint64_t opened_in = open->record.opened_in();
+    if (opened_in != 0 && opened_in == DigestOfSlot(*context.segment)) return pb::FS_OK;
     *open->record.mutable_file() = file;  // a transfer may have given its number to another file
     // If the new seqid were lost, the client could no longer close the open that its locks stand
     // on.
     StepEnvironment* const step = context.environment.step;
     if (step != nullptr && open->record.lock_states() > 0) step->needs_log = true;
     AddShares(request, &open->record);
-    AddGrounds(context, request, target, &open->record);
+    NoteGrounds(context, request, target, &open->record);
     UpdateState(context.txn, *open);
     return pb::FS_OK;
   }
@@ -237,17 +249,109 @@ pb::FsError OpenState(OperationContext& context, const pb::Open& request, const 
   open->record.set_owner(owner);
   *open->record.mutable_file() = file;
   AddShares(request, &open->record);
-  AddGrounds(context, request, target, &open->record);
-  ReopenOrphan(context, target.file);
+  NoteGrounds(context, request, target, &open->record);
+  request.reclaim() ? ReclaimOrphan(context, target.file) : ReopenOrphan(context, target.file);
   return InsertState(context, open);
 }
 
+// ---- reclaims: metadata/state/doubts.h
+
+// Of an open that has no row. A front-end has made it, or the client itself under a delegation.
+// Leaves those permissions in the target that allow it.
+bool MayReclaimUnknown(const OperationContext& context, const pb::Open& request, Target* target) {
+  if (!target->file.IsRegular() || Disturbs(request)) return false;
+  if (request.has_delegation() || CheckPermission(context, request, target->file) == pb::FS_OK)
+    return true;
+  for (const auto& former : FormerPermissions(context, target->file.Ref())) {
+    target->file.record.set_mode(former.mode());
+    target->file.record.set_uid(former.uid());
+    target->file.record.set_gid(former.gid());
+    if (CheckPermission(context, request, target->file) == pb::FS_OK) return true;
+  }
+  return false;
+}
+
+// An open that has a row needs no check. Linux reclaims each of its share modes by itself, and
+// expects seqids that begin again at 1. `round` tells this reclaim from earlier ones.
+pb::FsError ReclaimOpen(OperationContext& context, const pb::Open& request, uint32_t round,
+                        Target* target, HeldState* open) {
+  const std::optional<HeldState> known =
+      FindByOwner(context.txn, pb::StateRecord::OPEN, context.client_id, request.owner().owner(),
+                  target->file.Ref());
+  if (known.has_value() && (request.share_access() & ~known->record.share_access()) == 0 &&
+      (request.share_deny() & ~known->record.share_deny()) == 0) {
+    *open = *known;
+    AddShares(request, &open->record);
+  } else {
+    if (!MayReclaimUnknown(context, request, target)) return pb::FS_RECLAIM_BAD;
+    const pb::FsError error = OpenState(context, request, *target, open);
+    if (error != pb::FS_OK) return error;
+  }
+  if (open->record.reclaimed_in() != round) open->record.set_seqid(1);
+  open->record.set_reclaimed_in(round);
+  UpdateState(context.txn, *open);
+  return pb::FS_OK;
+}
+
+// A delegation has to come back with the open: Linux would otherwise keep its locks to itself.
+pb::FsError Reclaim(OperationContext& context, pb::Open request, pb::OpenResult* answer) {
+  const std::optional<pb::ClientRecord> client = FindClient(context.txn, context.client_id);
+  if (!client.has_value() || !IsInDoubt(context, *client) || !client->doubt().is_reclaiming())
+    return pb::FS_NO_GRACE;
+  Target target;
+  pb::FsError error = LoadCurrent(context, &target.file);
+  if (error != pb::FS_OK) return error;
+  auto delegation = FindHeldDelegation(context.txn, context.client_id, target.file.Ref());
+  if (delegation.has_value())
+    *request.mutable_delegation() = MakeDelegationStateid(kOnlyShardTag, delegation->id);
+  HeldState open;
+  error = ReclaimOpen(context, request, client->sequence_id(), &target, &open);
+  if (error != pb::FS_OK) return error;
+  if (delegation.has_value() && request.reclaims_delegation()) {
+    delegation->record.set_reclaimed_in(client->sequence_id());
+    context.txn.PutRecord(keys::Delegation(delegation->id), delegation->record);
+    *answer->mutable_delegation() = request.delegation();
+    answer->set_is_recalled(delegation->record.recall_until_ms() != 0);
+  }
+  *answer->mutable_stateid() = StateidOf(open);
+  *context.registers.mutable_current_stateid() = answer->stateid();
+  return pb::FS_OK;
+}
+
+// Tells the front-end whether to claim the client, or to ask it to reclaim.
+void DescribeClient(const OperationContext& context, pb::OpenResult* answer) {
+  if (context.environment.rules < kRulesLocalOpens || context.counts_owners) return;
+  const std::optional<pb::ClientRecord> client = FindClient(context.txn, context.client_id);
+  if (!client.has_value()) return;
+  answer->set_is_in_doubt(IsInDoubt(context, *client));
+  answer->set_may_be_claimed(KnowsHowToReclaim(context, *client) && !answer->is_in_doubt());
+}
+
 }  // namespace
+
+pb::FsError CheckOpenForReading(OperationContext& context, const pb::CheckOpen& check,
+                                pb::OpenResult* answer) {
+  pb::Open request;
+  request.set_share_access(kShareRead);
+  request.set_name(check.name());
+  Target target;
+  pb::FsError error = check.claim() == pb::Open::NULL_NAME ? FindOrCreate(context, request, &target)
+                                                           : LoadCurrent(context, &target.file);
+  if (error == pb::FS_OK) error = RequireRegular(target.file);
+  if (error == pb::FS_OK) error = CheckPermission(context, request, target.file);
+  if (error != pb::FS_OK) return error;
+  if (FindDenial(context, target.file.Ref(), kShareRead)) return pb::FS_SHARE_DENIED;
+  *answer->mutable_change() = target.change;
+  *answer->mutable_grounds() = GroundsOf(context.credentials, target.file.record);
+  SetCurrent(context, target.file.Ref());
+  return pb::FS_OK;
+}
 
 pb::FsError OpenOp::Apply(OperationContext& context, const Request& request,
                           pb::OperationResult* result) {
   pb::FsError error = CheckRequest(context, request);
   if (error != pb::FS_OK) return error;
+  if (request.reclaim()) return Reclaim(context, request, result->mutable_open());
   Target target;
   error = request.claim() == pb::Open::NULL_NAME ? FindOrCreate(context, request, &target)
                                                  : LoadCurrent(context, &target.file);
@@ -261,7 +365,8 @@ pb::FsError OpenOp::Apply(OperationContext& context, const Request& request,
   error = OpenState(context, request, target, &open);
   if (error != pb::FS_OK) return error;
   pb::OpenResult* answer = result->mutable_open();
-  OfferDelegation(context, request, &target.file, answer);
+  DescribeClient(context, answer);
+  if (!answer->is_in_doubt()) OfferDelegation(context, request, &target.file, answer);
   *answer->mutable_stateid() = StateidOf(open);
   *answer->mutable_change() = target.change;
   answer->set_created(target.created || target.own_exclusive);

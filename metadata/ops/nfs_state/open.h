@@ -15,4 +15,9 @@ struct OpenOp {
                            pb::OperationResult* result);
 };
 
+// As CheckOpenOp. It changes no row, so any share reservation against readers gives
+// FS_SHARE_DENIED.
+[[nodiscard]] pb::FsError CheckOpenForReading(OperationContext& context, const pb::CheckOpen& check,
+                                              pb::OpenResult* answer);
+
 }  // namespace openefs::metadata

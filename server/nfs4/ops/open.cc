@@ -1,5 +1,6 @@
 // OPEN (RFC 8881 18.16): all create modes, by name and by file handle. Delegations are for reading.
 #include "absl/hash/hash.h"
+#include "common/metrics/metrics.h"
 #include "server/nfs4/arguments.h"
 #include "server/nfs4/attributes.h"
 #include "server/nfs4/find_session.h"
@@ -46,6 +47,12 @@ uint32_t ResultFlags(const CompoundContext& context, const pb::OpenResult& resul
   return flags;
 }
 
+metrics::Counter& ReclaimedOpens() {
+  static metrics::Counter& counter = metrics::GetCounter(
+      "openefs_nfs_reclaimed_opens_total", "Opens that clients reclaimed after a front-end failed");
+  return counter;
+}
+
 // Stands for a client and a file, which is `inode` itself or has `name` in it.
 uint64_t OpenedBy(const CompoundContext& context, InodeId inode, absl::string_view name) {
   return absl::HashOf(context.client_id, inode, name);
@@ -63,6 +70,7 @@ class Open final : public SynchronousOperation {
 
   const OperationInfo& info() const override { return kInfo; }
   bool ChangesFiles() const override {
+    if (open_.reclaim()) return false;  // it gets no access that the client does not have
     return open_.create_mode() != pb::Open::NO_CREATE ||
            (open_.share_access() & OPEN4_SHARE_ACCESS_WRITE) != 0;
   }
@@ -147,8 +155,6 @@ void Open::DecodeCreateHow(xdr::Reader& reader) {
   *open_.mutable_attributes() = attributes_.change;
 }
 
-// RFC 8881 18.16.3: there is no grace period to reclaim in, because state outlives front-ends and
-// leaders.
 nfsstat4 Open::DecodeClaim(xdr::Reader& reader) {
   claim_ = reader.U32();
   switch (claim_) {
@@ -158,8 +164,10 @@ nfsstat4 Open::DecodeClaim(xdr::Reader& reader) {
       open_.set_claim(pb::Open::CURRENT_FILE);
       return open_.create_mode() == pb::Open::NO_CREATE ? NFS4_OK : NFS4ERR_INVAL;
     case CLAIM_PREVIOUS:
-      reader.U32();
-      return NFS4ERR_NO_GRACE;
+      open_.set_claim(pb::Open::CURRENT_FILE);
+      open_.set_reclaim(true);
+      open_.set_reclaims_delegation(reader.U32() == OPEN_DELEGATE_READ);
+      return NFS4_OK;
     case CLAIM_DELEGATE_CUR:
       DecodeStateid(reader, open_.mutable_delegation());
       return DecodeNameClaim(reader);
@@ -193,7 +201,11 @@ nfsstat4 Open::Check(CompoundContext& context) {
     if (claim_ == CLAIM_DELEGATE_CUR) return NFS4ERR_BAD_STATEID;  // nobody has one
     if (want_ != 0) return NFS4ERR_INVAL;
   }
-  return FirstError({argument_status_, attributes_.StatusIn(context.minor_version)});
+  // RFC 8881 18.16.3: state outlives front-ends and leaders, so only a client in doubt has a grace
+  // period.
+  const bool lacks_grace = open_.reclaim() && !context.is_in_doubt;
+  return FirstError({argument_status_, lacks_grace ? NFS4ERR_NO_GRACE : NFS4_OK,
+                     attributes_.StatusIn(context.minor_version)});
 }
 
 void Open::Plan(CompoundContext& context, pb::Operation* operation) {
@@ -212,7 +224,8 @@ void Open::Plan(CompoundContext& context, pb::Operation* operation) {
 bool Open::AsksForDelegation(CompoundContext& context) {
   const uint32_t wanted = want_ & OPEN4_SHARE_ACCESS_WANT_DELEG_MASK;
   const bool only_reads = open_.share_access() == OPEN4_SHARE_ACCESS_READ &&
-                          open_.share_deny() == OPEN4_SHARE_DENY_NONE && !open_.has_delegation();
+                          open_.share_deny() == OPEN4_SHARE_DENY_NONE && !open_.has_delegation() &&
+                          !open_.reclaim();
   if (context.session == nullptr || !only_reads || !context.services->read_delegations()) {
     return false;
   }
@@ -248,6 +261,8 @@ nfsstat4 Open::Encode(CompoundContext& context, const pb::OperationResult& resul
     (void)context.services->repeated_opens().Note(
         OpenedBy(context, context.registers.current().inode(), ""));
   }
+  if (result.open().is_in_doubt()) context.session->may_be_in_doubt = true;
+  if (open_.reclaim()) ReclaimedOpens().Add();
   EncodeStateid(result.open().stateid(), reply);
   EncodeChangeInfo(context, result.open().change(), reply);
   reply.U32(ResultFlags(context, result.open()));
@@ -276,7 +291,7 @@ void Open::EncodeDelegation(CompoundContext& context, const pb::OpenResult& resu
   }
   reply.U32(OPEN_DELEGATE_READ);
   EncodeStateid(result.delegation(), reply);
-  reply.Bool(false);  // recall
+  reply.Bool(result.is_recalled());
   // nfsace4 permissions: nobody may open the file without asking ACCESS first.
   reply.U32(0);      // ACE4_ACCESS_ALLOWED_ACE_TYPE
   reply.U32(0);      // flags

@@ -1,5 +1,5 @@
 // RECLAIM_COMPLETE (RFC 8881 18.51): the client has nothing to reclaim any more, and may open
-// files. Servers here lose no state, so no other client waits for it.
+// files. No other client waits for it.
 #include "server/nfs4/compound_context.h"
 #include "server/nfs4/operation_table.h"
 #include "server/nfs4/synchronous_operation.h"
