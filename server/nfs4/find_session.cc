@@ -128,6 +128,12 @@ awaitable<nfsstat4> CheckDoubt(CompoundContext& context) {
   }
   if (result->error() != pb::FS_OK) co_return NFS4ERR_DELAY;
   session.may_be_in_doubt = context.is_in_doubt = result->session().is_in_doubt();
+  const bool is_news = !session.knows_of_doubt.exchange(context.is_in_doubt) && context.is_in_doubt;
+  if (is_news && context.tunnel_client != nullptr) {
+    context.services->asked_tunnels().Note(context.exported->OwnerOf(context.exported->client),
+                                           session.client_id,
+                                           context.services->clock().MonotonicMs());
+  }
   co_return NFS4_OK;
 }
 

@@ -141,6 +141,7 @@ struct Session {
   std::atomic<bool> missed_recall{false};   // once, for want of one
   // The client may have to reclaim its opens. While this is set, each request asks the metadata.
   std::atomic<bool> may_be_in_doubt{false};
+  std::atomic<bool> knows_of_doubt{false};  // its client was told here, or has made it to reclaim
   // When the client was last told that it cannot be called back.
   std::atomic<int64_t> complained_ms{0};
   // An OPEN that asks for a delegation may wait for the log. Once none was granted, the next one

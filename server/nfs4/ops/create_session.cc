@@ -119,7 +119,7 @@ class CreateSession final : public SynchronousOperation {
         sessions.Insert(made.session_id(), exported, exported.ClientIdFromWire(wire_client_id_),
                         made.fore_channel(), true);
     session->back->Configure(made.back_channel(), true);
-    if (made.is_in_doubt()) session->may_be_in_doubt = true;
+    if (made.is_in_doubt()) session->may_be_in_doubt = session->knows_of_doubt = true;
     sessions.Succeed(session);
     const bool is_called = wants_calls_ && context.services->read_delegations();
     if (is_called) session->back->Bind(context.client);
