@@ -65,8 +65,8 @@ bool MayBeAskedToReclaim(const OperationContext& context, const pb::ClientRecord
 }
 
 void BeginDoubts(OperationContext& context, FileSystemId fs, const LeaseHolder& holder) {
-  if (!HasDoubts(context)) return;
   Transaction& txn = context.txn;
+  if (!HasDoubts(context) || !txn.Contains(keys::Inode(fs, kRootInode))) return;
   const uint64_t until_ms = context.environment.WallMs() + kDoubtMs;
   const uint64_t before = CountDoubts(txn, fs);
   uint64_t added = 0;

@@ -63,14 +63,13 @@ void KeepUntil(Transaction& txn, const Inode& inode, uint64_t until_ms) {
   txn.Put(keys::KeptOrphan(until_ms, inode.fs, inode.id), "");
 }
 
-// Of a file without a name or a known open. False: nobody can come back for it.
+// Of a file without a name or a known open. It is freed as soon as no client in doubt can have
+// it open. False: none can now.
 bool KeepForDoubts(OperationContext& context, Inode* inode) {
   if (!inode->IsRegular() || !MayBeOpenInDoubt(context, inode->Ref())) return false;
-  inode->record.clear_remover();
   inode->record.set_kept(true);
   RunIsolated(context.txn, [&] { StoreInode(context.txn, inode); });
-  ForgetTime(context.txn, *inode);
-  KeepUntil(context.txn, *inode, context.environment.WallMs() + kDoubtMs);
+  KeepUntil(context.txn, *inode, kLongAgoMs);
   return true;
 }
 
@@ -81,12 +80,15 @@ void FreeOrphan(OperationContext& context, Inode* inode) {
 }
 
 // Of a key of kKeptOrphan.
-bool IsServed(const OperationContext& context, absl::string_view row) {
+bool MayBeFreed(const OperationContext& context, absl::string_view row) {
   KeyReader key(row);
   key.SkipPrefix();
   (void)key.U64();  // the time
   const FileSystemId fs = key.U64();
-  return Serves(context, fs) && !IsPinned(context.txn, fs);
+  pb::FileRef file;
+  file.set_fs_id(fs);
+  file.set_inode(key.U64());
+  return Serves(context, fs) && !IsPinned(context.txn, fs) && !MayBeOpenInDoubt(context, file);
 }
 
 // False also for a file in a snapshot, and for one that a transfer has removed while it was open.
@@ -246,8 +248,9 @@ bool FreeKeptOrphans(OperationContext& context, bool needs_space) {
     std::vector<std::string> due = FirstKeys(context.txn, from, end, kOrphansRead);
     if (due.empty()) return true;
     from = BehindOrphans(context.txn, due.back());
-    std::erase_if(due, [&](const std::string& row) { return !IsServed(context, row); });
-    // The orphans behind so many wait until that migration has ended, and nothing else does.
+    std::erase_if(due, [&](const std::string& row) { return !MayBeFreed(context, row); });
+    // The orphans behind so many wait until that migration or doubt has ended, and nothing else
+    // does.
     if (due.empty() && MustPause(context)) return true;
     const auto inode_of = [&context](KeyReader& key) {
       (void)key.U64();  // the time

@@ -228,6 +228,7 @@ pb::FsError PurgeFileSystemOp::Apply(OperationContext& context, const Request& r
   if (context.environment.rules >= kRulesFreePurge) {
     EndMeter(context.txn, fs, context.environment.WallMs());
   }
+  if (context.environment.rules >= kRulesLocalOpens) context.txn.Delete(keys::Doubts(fs));
   const bool done = snapshots_are_gone && DiscardTransferredRows(context, fs) &&
                     (IsSharded(fs) ? EmptyShard(context, fs) : RemoveNames(context, root)) &&
                     CloseOrphans(context, fs) && FreeKeptOrphansOf(context, fs) &&

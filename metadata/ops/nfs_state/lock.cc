@@ -70,13 +70,14 @@ pb::FsError FindKnownHolder(const OperationContext& context, const pb::Lock& req
 }
 
 // No lock is ever lost that could be reclaimed, except those that a client in doubt has taken by
-// itself under a delegation. It takes no others until it has reclaimed its opens.
+// itself under a delegation. It takes no others until it has reclaimed its opens. While Linux
+// returns a delegation it would repeat the LOCK and block its own reclaim, unless it is told to
+// recover.
 pb::FsError CheckGrace(const OperationContext& context, const pb::Lock& request) {
   if (!IsInDoubt(context)) return request.reclaim() ? pb::FS_NO_GRACE : pb::FS_OK;
-  if (!request.reclaim()) return pb::FS_GRACE;
-  return HoldsDelegation(context.txn, context.client_id, context.registers.current())
-             ? pb::FS_OK
-             : pb::FS_RECLAIM_BAD;
+  if (HoldsDelegation(context.txn, context.client_id, context.registers.current()))
+    return request.reclaim() ? pb::FS_OK : pb::FS_STALE_CLIENTID;
+  return request.reclaim() ? pb::FS_RECLAIM_BAD : pb::FS_GRACE;
 }
 
 // In a file that has as many ranges as it may, those of lapsed clients are in everybody's way.

@@ -19,7 +19,9 @@ class DelegReturn final : public SynchronousOperation {
 
   const OperationInfo& info() const override { return kInfo; }
 
-  void Plan(CompoundContext&, pb::Operation* planned) override {
+  void Plan(CompoundContext& context, pb::Operation* planned) override {
+    // Linux has skipped its opens under the delegation, and will reclaim them by it.
+    if (context.is_in_doubt) return (void)planned->mutable_get_file();
     *planned->mutable_deleg_return()->mutable_stateid() = stateid_;
   }
 

@@ -103,7 +103,14 @@ void LeaseWorld::Deliver(Message message) {
   to->group->Execute(request, request->ByteSizeLong(),
                      [this, message = std::move(message)](WorldResponse response) mutable {
                        if (!response.ok()) return messages_.push_back(std::move(message));
-                       message.done(std::move(response));
+                       if (message.from == nullptr || !message.from->delays_changes ||
+                           !message.request->operations(0).has_change_leases()) {
+                         return message.done(std::move(response));
+                       }
+                       message.from->delayed.push_back(
+                           [done = std::move(message.done), late = std::move(response)]() mutable {
+                             done(std::move(late));
+                           });
                      });
 }
 
@@ -178,11 +185,40 @@ void LeaseWorld::RequireCleanStore() {
 }
 
 LeaseClient::LeaseClient(LeaseWorld* world, LeaseWorld::FrontEnd* front_end,
-                         const std::string& name)
+                         const std::string& name, const std::string& implementation)
     : via(front_end), world_(*world) {
-  const pb::ExchangeIdResult made = world_.MustRun({ExchangeId(name, 1)}).exchange_id();
+  pb::Operation exchange = ExchangeId(name, 1);
+  exchange.mutable_exchange_id()->set_implementation(implementation);
+  const pb::ExchangeIdResult made = world_.MustRun({exchange}).exchange_id();
   id_ = made.client_id();
-  session_ = world_.MustRun({CreateSession(id_, made.sequence_id())}).create_session().session_id();
+  create_sequence_ = made.sequence_id();
+  session_ = world_.MustRun({CreateSession(id_, create_sequence_++)}).create_session().session_id();
+  if (!implementation.empty()) REQUIRE(CompleteReclaim() == pb::FS_OK);
+}
+
+pb::OperationResult LeaseClient::Again(const Operations& operations) {
+  --sequence_;
+  return Last(operations);
+}
+
+bool LeaseClient::IsInDoubt() {
+  pb::Operation ask;
+  ask.mutable_get_session()->set_session_id(session_);
+  return world_.MustRun({ask}).session().is_in_doubt();
+}
+
+void LeaseClient::BeginReclaim() {
+  REQUIRE(world_.Job({CreateSession(id_, create_sequence_)}).error() == pb::FS_STALE_CLIENTID);
+  const auto made = world_.MustRun({CreateSession(id_, create_sequence_++)}).create_session();
+  REQUIRE(made.is_in_doubt());
+  session_ = made.session_id();
+  sequence_ = 0;
+}
+
+pb::FsError LeaseClient::CompleteReclaim() {
+  pb::Operation complete;
+  complete.mutable_reclaim_complete();
+  return Last({complete}).error();
 }
 
 pb::SegmentResponse LeaseClient::Run(const Operations& operations) {
@@ -211,6 +247,18 @@ void LeaseClient::Warm(const Operations& operations) {
   }
 }
 
+void LeaseClient::WarmOpens(const std::string& name) {
+  for (int tries = 0;; ++tries) {
+    REQUIRE(tries < 400);
+    const int calls = via->calls;
+    const pb::SegmentResponse opened = Run({PutRoot(), Open(name, 1, "o")});
+    const pb::Registers& after = opened.registers();
+    REQUIRE(Last({PutFile(after.current()), Close(after.current_stateid())}).error() == pb::FS_OK);
+    if (via->calls == calls) return;
+    world_.AdvanceMs(250);
+  }
+}
+
 pb::SegmentResponse LeaseClient::Checked(const Operations& operations) {
   pb::SegmentResponse answer = Run(operations);
   answer.clear_leased_read();
@@ -225,6 +273,13 @@ pb::Stateid LeaseClient::MustOpen(const std::string& name, uint32_t access,
   const pb::OperationResult opened = Last({PutRoot(), Open(name, access, owner)});
   REQUIRE(pb::FsError_Name(opened.error()) == "FS_OK");
   return opened.open().stateid();
+}
+
+pb::Operation ReclaimOpen(const std::string& owner, uint32_t access) {
+  pb::Operation operation = Open("", access, owner);
+  operation.mutable_open()->set_claim(pb::Open::CURRENT_FILE);
+  operation.mutable_open()->set_reclaim(true);
+  return operation;
 }
 
 pb::Operation AttributesOfCurrent() {

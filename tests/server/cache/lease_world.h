@@ -34,6 +34,8 @@ class LeaseWorld {
     std::shared_ptr<cache::LeaseCache> cache;  // null: it has crashed
     // Requests for which this is true are lost, and the cache hears that they have failed.
     std::function<bool(const pb::SegmentRequest&)> loses = nullptr;
+    bool delays_changes = false;  // their responses wait in `delayed`
+    std::vector<absl::AnyInvocable<void()>> delayed = {};
     int calls = 0;  // on behalf of clients
     std::vector<pb::SegmentRequest> changes = {};
   };
@@ -92,7 +94,11 @@ class LeaseWorld {
 // An NFS client with one session.
 class LeaseClient {
  public:
-  LeaseClient(LeaseWorld* world, LeaseWorld::FrontEnd* front_end, const std::string& name);
+  static constexpr const char* kLinux = "kernel.org Linux 6.1.0 #1 x86_64";
+
+  // With an `implementation` it finishes its mount, as Linux does.
+  LeaseClient(LeaseWorld* world, LeaseWorld::FrontEnd* front_end, const std::string& name,
+              const std::string& implementation = "");
 
   pb::SegmentResponse Run(const Operations& operations);
   pb::OperationResult Last(const Operations& operations);
@@ -100,10 +106,20 @@ class LeaseClient {
   bool Hits(const Operations& operations);
   // Repeats it until then.
   void Warm(const Operations& operations);
+  // Opens and closes the file for reading until the front-end does that alone.
+  void WarmOpens(const std::string& name);
   // The front-end's answer, which has to be the leader's.
   pb::SegmentResponse Checked(const Operations& operations);
   pb::Stateid MustOpen(const std::string& name, uint32_t access = 1,
                        const std::string& owner = "o");
+
+  // The last request once more.
+  pb::OperationResult Again(const Operations& operations);
+
+  bool IsInDoubt();
+  // What Linux does before and after it reclaims its opens.
+  void BeginReclaim();
+  pb::FsError CompleteReclaim();
 
   uint64_t id() const { return id_; }
   const std::string& session() const { return session_; }
@@ -115,10 +131,12 @@ class LeaseClient {
  private:
   LeaseWorld& world_;
   uint64_t id_ = 0;
+  uint32_t create_sequence_ = 0;
   std::string session_;
   uint32_t sequence_ = 0;
 };
 
+pb::Operation ReclaimOpen(const std::string& owner = "o", uint32_t access = 1);
 pb::Operation AttributesOfCurrent();
 pb::Operation ChangeMode(uint32_t mode);
 // The inline bytes of a read plan.
