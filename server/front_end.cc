@@ -292,7 +292,11 @@ class FrontEndImpl final : public FrontEnd {
   void Describe(bool with_clients, pb::FrontEnd* self) const {
     // Otherwise the others take its part.
     self->set_holds_addresses(keeper_ != nullptr && keeper_->MayHold());
-    if (keeper_ != nullptr) self->set_held_addresses(static_cast<uint32_t>(keeper_->held()));
+    if (keeper_ != nullptr) {
+      self->set_held_addresses(static_cast<uint32_t>(keeper_->held()));
+      self->set_lapsed_addresses(static_cast<uint32_t>(keeper_->lapsed()));
+      self->set_repeated_lapses(keeper_->repeated_lapses());
+    }
     self->set_in_maintenance(metadata::HasFrontEnd(exports()->Maintenance(), *self));
     if (standby_ != nullptr) {
       for (const std::string& zone : standby_->zones()) self->add_standby_zones(zone);

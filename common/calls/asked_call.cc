@@ -34,10 +34,10 @@ void AskedCall::OnRead(bool ok) {
   Message request;
   for (const Buffer& piece : FromGrpc(request_)) request.header += piece.view();
   request_.Clear();
-  handler_(std::move(request), Reply(shared_from_this(), 0, 0), *origin_);
+  handler_(std::move(request), Reply(shared_from_this(), 0, {}), *origin_);
 }
 
-void AskedCall::AnswerCall(uint64_t, size_t, absl::StatusOr<Message> result) {
+void AskedCall::AnswerCall(uint64_t, const Footprint&, absl::StatusOr<Message> result) {
   owes_ = false;
   if (!result.ok()) return port_->End(ToGrpcStatus(result.status()));
   port_->Write(ToGrpc({Buffer::FromString(std::move(result->header))}));

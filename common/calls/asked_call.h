@@ -39,7 +39,8 @@ class AskedCall final : public PortUser,
   void OnWritten(bool ok) override;
   void OnCancelled() override;
   void OnEnded(const grpc::Status& status) override;
-  void AnswerCall(uint64_t call_id, size_t request_bytes, absl::StatusOr<Message> result) override;
+  void AnswerCall(uint64_t call_id, const Footprint& request,
+                  absl::StatusOr<Message> result) override;
 
   const OriginHandler& handler_;
   const std::shared_ptr<Stream> origin_;

@@ -22,6 +22,8 @@ enum Field : uint32_t {
   kStatus = 4,
   kMessage = 5,
   kPayload = 6,
+  kLane = 7,
+  kFlow = 8,
 };
 constexpr uint32_t kFramesOfBatch = 1;
 
@@ -89,6 +91,8 @@ void Encode(Frame frame, BatchWriter& out) {
   AddNumber(before, kMethod, frame.method);
   AddNumber(before, kCallId, frame.call_id);
   AddNumber(before, kStatus, static_cast<uint64_t>(frame.status));
+  AddNumber(before, kLane, static_cast<uint64_t>(frame.message.lane));
+  AddNumber(before, kFlow, frame.message.flow);
   AddLength(before, kMessage, frame.message.header.size());
   std::string between;  // it and the payload
   AddLength(between, kPayload, payload_bytes);
@@ -157,6 +161,12 @@ absl::Status SetNumber(Frame& frame, uint64_t tag, uint64_t value) {
     case Tag(kCallId, kVarint):
       frame.call_id = value;
       break;
+    case Tag(kLane, kVarint):
+      frame.message.lane = value < kLanes ? static_cast<Lane>(value) : Lane::kRequests;
+      break;
+    case Tag(kFlow, kVarint):
+      frame.message.flow = value;
+      break;
     default:
       if (value > kLastStatus) return Malformed("unknown status");
       frame.status = static_cast<absl::StatusCode>(value);
@@ -171,6 +181,8 @@ absl::Status ReadField(PieceReader& reader, size_t end, Frame& frame) {
     case Tag(kKind, kVarint):
     case Tag(kMethod, kVarint):
     case Tag(kCallId, kVarint):
+    case Tag(kLane, kVarint):
+    case Tag(kFlow, kVarint):
     case Tag(kStatus, kVarint): {
       const std::optional<uint64_t> value = reader.Varint();
       return value ? SetNumber(frame, *tag, *value) : Malformed("truncated");
@@ -207,6 +219,10 @@ size_t FrameBytes(const Frame& frame) {
   return kFrameOverheadBytes + frame.message.header.size() + TotalBytes(frame.message.payload);
 }
 
+Footprint FootprintOf(const Frame& request) {
+  return {request.message.lane, request.message.flow, FrameBytes(request)};
+}
+
 absl::StatusOr<std::vector<Frame>> DecodeBatch(const BufferList& batch) {
   PieceReader reader(batch);
   if (reader.left() > kMaxBatchBytes) return Malformed("too long");
@@ -228,7 +244,8 @@ void FrameQueue::Push(Frame frame) {
     ++one_way_frames_;
     one_way_bytes_ += bytes;
   }
-  frames_.push_back(std::move(frame));
+  std::deque<Frame>& queue = frame.message.lane == Lane::kHeartbeats ? heartbeats_ : frames_;
+  queue.push_back(std::move(frame));
 }
 
 bool FrameQueue::TakesOneWay(const Frame& frame) const {
@@ -238,6 +255,7 @@ bool FrameQueue::TakesOneWay(const Frame& frame) const {
 }
 
 void FrameQueue::Clear() {
+  heartbeats_.clear();
   frames_.clear();
   bytes_ = one_way_frames_ = one_way_bytes_ = 0;
 }
@@ -245,15 +263,16 @@ void FrameQueue::Clear() {
 BufferList FrameQueue::TakeBatch() {
   BatchWriter writer;
   size_t bytes = 0;
-  for (size_t n = 0; n < kMaxBatchFrames && !frames_.empty() && bytes < kBatchBytes; ++n) {
-    const size_t more = FrameBytes(frames_.front());
+  for (size_t n = 0; n < kMaxBatchFrames && !empty() && bytes < kBatchBytes; ++n) {
+    std::deque<Frame>& queue = heartbeats_.empty() ? frames_ : heartbeats_;
+    const size_t more = FrameBytes(queue.front());
     bytes += more;
-    if (frames_.front().kind == FrameKind::kOneWay) {
+    if (queue.front().kind == FrameKind::kOneWay) {
       --one_way_frames_;
       one_way_bytes_ -= more;
     }
-    Encode(std::move(frames_.front()), writer);
-    frames_.pop_front();
+    Encode(std::move(queue.front()), writer);
+    queue.pop_front();
   }
   bytes_ -= bytes;
   return std::move(writer).Finish();

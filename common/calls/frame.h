@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "common/buffer.h"
 #include "common/calls/channel.h"
+#include "common/calls/lane_room.h"
 
 namespace openefs::calls {
 
@@ -38,16 +39,18 @@ inline constexpr size_t kMaxStatusTextBytes = 4096;
 
 // As limits count it.
 size_t FrameBytes(const Frame& frame);
+Footprint FootprintOf(const Frame& request);
 
 // The frames of one batch, in order; payloads are slices of `batch`. INVALID_ARGUMENT for anything
 // that a well-behaved peer does not send.
 absl::StatusOr<std::vector<Frame>> DecodeBatch(const BufferList& batch);
 
-// Frames that wait for the stream. One thread at a time.
+// Frames that wait for the stream: heartbeats in their order, then all others in theirs. One thread
+// at a time.
 class FrameQueue {
  public:
   void Push(Frame frame);
-  bool empty() const { return frames_.empty(); }
+  bool empty() const { return heartbeats_.empty() && frames_.empty(); }
   size_t bytes() const { return bytes_; }
   // Whether a one-way message may wait here too: kMaxOneWayBytes, kMaxOneWayMessages.
   bool TakesOneWay(const Frame& frame) const;
@@ -58,6 +61,7 @@ class FrameQueue {
   BufferList TakeBatch();
 
  private:
+  std::deque<Frame> heartbeats_;
   std::deque<Frame> frames_;
   size_t bytes_ = 0;
   size_t one_way_frames_ = 0;

@@ -44,9 +44,9 @@ void PendingCalls::Later(int64_t delay_ms, void (PendingCalls::*step)()) {
   });
 }
 
-absl::Status PendingCalls::CheckLimits(size_t bytes) {
-  if (bytes > kMaxFrameBytes) return absl::InvalidArgumentError("request too large");
-  if (pending_.size() >= kMaxCallsInFlight || pending_bytes_ + bytes > kMaxBytesInFlight) {
+absl::Status PendingCalls::CheckLimits(const Footprint& call) {
+  if (call.bytes > kMaxFrameBytes) return absl::InvalidArgumentError("request too large");
+  if (!room_.Fits(call)) {
     return absl::ResourceExhaustedError(absl::StrCat("too many requests in flight to ", peer_));
   }
   return absl::OkStatus();
@@ -59,11 +59,11 @@ void PendingCalls::Add(Method method, Message request, int64_t timeout_ms, Reply
   Frame frame{.kind = FrameKind::kRequest,
               .method = static_cast<uint32_t>(method),
               .message = std::move(request)};
-  const size_t bytes = FrameBytes(frame);
+  const Footprint footprint = FootprintOf(frame);
   const int64_t now_ns = SystemClock::Get()->MonotonicNs();
   const int64_t deadline_ms = now_ns / 1'000'000 + timeout_ms;
   MutexLock lock(mu_);
-  if (bytes > kMaxFrameBytes || admitted.ok()) admitted = CheckLimits(bytes);
+  if (footprint.bytes > kMaxFrameBytes || admitted.ok()) admitted = CheckLimits(footprint);
   frame.call_id = next_call_id_;
   if (admitted.ok()) admitted = enqueue(std::move(frame));
   if (!admitted.ok()) {
@@ -72,8 +72,9 @@ void PendingCalls::Add(Method method, Message request, int64_t timeout_ms, Reply
     if (ready_.size() == 1) Later(0, &PendingCalls::RunReady);
     return;
   }
-  pending_.try_emplace(next_call_id_, Pending{std::move(done), method, now_ns, deadline_ms, bytes});
-  pending_bytes_ += bytes;
+  pending_.try_emplace(next_call_id_,
+                       Pending{std::move(done), method, now_ns, deadline_ms, footprint});
+  room_.Take(footprint);
   deadlines_.emplace(deadline_ms, next_call_id_++);
   ArmTimer(deadline_ms);
 }
@@ -107,7 +108,7 @@ void PendingCalls::Finish(uint64_t call_id, absl::StatusOr<Message> result) {
   CountCall(call.method, result.status().code(),
             SystemClock::Get()->MonotonicNs() - call.started_ns);
   ready_.push_back({std::move(call.done), std::move(result)});
-  pending_bytes_ -= call.bytes;
+  room_.GiveBack(call.footprint);
   deadlines_.erase({call.deadline_ms, call_id});
   pending_.erase(found);
 }

@@ -54,14 +54,14 @@ class PendingCalls : public std::enable_shared_from_this<PendingCalls> {
     Method method;
     int64_t started_ns;
     int64_t deadline_ms;
-    size_t bytes;
+    Footprint footprint;
   };
   struct Completion {
     ReplyCallback done;
     absl::StatusOr<Message> result;
   };
 
-  absl::Status CheckLimits(size_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status CheckLimits(const Footprint& call) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ArmTimer(int64_t deadline_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Finish(uint64_t call_id, absl::StatusOr<Message> result) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Expire();
@@ -72,7 +72,7 @@ class PendingCalls : public std::enable_shared_from_this<PendingCalls> {
   Mutex mu_;
   uint64_t next_call_id_ ABSL_GUARDED_BY(mu_) = 1;
   absl::flat_hash_map<uint64_t, Pending> pending_ ABSL_GUARDED_BY(mu_);
-  size_t pending_bytes_ ABSL_GUARDED_BY(mu_) = 0;
+  LaneRoom room_ ABSL_GUARDED_BY(mu_);
   std::set<std::pair<int64_t, uint64_t>> deadlines_ ABSL_GUARDED_BY(mu_);  // (deadline, call id)
   int64_t armed_ms_ ABSL_GUARDED_BY(mu_) = INT64_MAX;  // when Expire runs next, or sooner
 

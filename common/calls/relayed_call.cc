@@ -58,7 +58,8 @@ void CallThrough(Caller& relay, Target target, Method method, Message request, i
   wrapped.set_method(static_cast<uint32_t>(method));
   wrapped.set_header(std::move(request.header));
   wrapped.set_timeout_ms(static_cast<uint32_t>(timeout_ms));
-  relay.Call(Method::kRelay, {wrapped.SerializeAsString(), std::move(request.payload)}, timeout_ms,
+  request.header = wrapped.SerializeAsString();
+  relay.Call(Method::kRelay, std::move(request), timeout_ms,
              [done = std::move(done)](absl::StatusOr<Message> reply) mutable {
                done(UnwrapOutcome(std::move(reply)));
              });

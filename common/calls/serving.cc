@@ -24,7 +24,7 @@ Reply::~Reply() {
 
 void Reply::operator()(absl::StatusOr<Message> result) {
   OPENEFS_CHECK(stream_ != nullptr);  // a second reply to one request
-  std::exchange(stream_, nullptr)->AnswerCall(call_id_, request_bytes_, std::move(result));
+  std::exchange(stream_, nullptr)->AnswerCall(call_id_, request_, std::move(result));
 }
 
 }  // namespace openefs::calls

@@ -15,7 +15,7 @@ namespace openefs::calls {
 class Answers {
  public:
   virtual ~Answers() = default;
-  virtual void AnswerCall(uint64_t call_id, size_t request_bytes,
+  virtual void AnswerCall(uint64_t call_id, const Footprint& request,
                           absl::StatusOr<Message> result) = 0;
 };
 
@@ -24,8 +24,8 @@ Frame ReplyFrame(uint64_t call_id, absl::StatusOr<Message> result);
 // The one answer a handler owes. Moved around by it; destroyed unused, it says so to the caller.
 class Reply {
  public:
-  Reply(std::shared_ptr<Answers> stream, uint64_t call_id, size_t request_bytes)
-      : stream_(std::move(stream)), call_id_(call_id), request_bytes_(request_bytes) {}
+  Reply(std::shared_ptr<Answers> stream, uint64_t call_id, const Footprint& request)
+      : stream_(std::move(stream)), call_id_(call_id), request_(request) {}
   Reply(Reply&& other) noexcept = default;
   ~Reply();
   void operator()(absl::StatusOr<Message> result);
@@ -33,7 +33,7 @@ class Reply {
  private:
   std::shared_ptr<Answers> stream_;
   uint64_t call_id_;
-  size_t request_bytes_;
+  Footprint request_;
 };
 
 }  // namespace openefs::calls

@@ -98,7 +98,8 @@ void Stream::OnUp() {
 absl::Status Stream::Enqueue(Frame frame) {
   MutexLock lock(mu_);
   if (closed_ || draining_) return HasEnded();
-  if (unsent_.bytes() + FrameBytes(frame) > kMaxBytesInFlight) {
+  const size_t reserve = frame.message.lane == Lane::kHeartbeats ? kMaxFrameBytes : 0;
+  if (unsent_.bytes() + FrameBytes(frame) > kMaxBytesInFlight + reserve) {
     return absl::ResourceExhaustedError("too much queued");
   }
   if (frame.kind == FrameKind::kOneWay && !unsent_.TakesOneWay(frame)) {
@@ -136,9 +137,10 @@ void Stream::Cancel() {
   if (port_ != nullptr) port_->Cancel();
 }
 
-// Replies that wait for a peer which hardly reads count too.
+// Replies that wait for a peer which hardly reads count too. One full lane or flow does not stop
+// the reading, or it would hold up the others.
 bool Stream::OwesTooMuch(size_t more_bytes) const {
-  return owed_calls_ >= kMaxCallsInFlight ||
+  return owed_without_flow_ >= kMaxCallsInFlight || owed_calls_ > kLanes * kMaxCallsOfLane ||
          owed_bytes_ + unsent_.bytes() + more_bytes >= kMaxBytesInFlight;
 }
 
@@ -265,19 +267,20 @@ void Stream::Serve(Frame frame) {
       std::move(frame.message), [](const absl::StatusOr<Message>&) {}, *this);
 }
 
-absl::Status Stream::Admit(size_t request_bytes) {
+absl::Status Stream::Admit(const Footprint& request) {
   MutexLock lock(mu_);
-  const bool refused = excess_ == Excess::kRefused && OwesTooMuch(request_bytes);
+  const bool refused = excess_ == Excess::kRefused && OwesTooMuch(request.bytes);
   ++owed_calls_;
-  owed_bytes_ += request_bytes;
+  owed_bytes_ += request.bytes;
+  if (request.flow == 0) ++owed_without_flow_;
   if (draining_) return absl::UnavailableError("server is stopping");
   return refused ? absl::ResourceExhaustedError("too many requests in flight") : absl::OkStatus();
 }
 
 void Stream::ServeRequest(Frame frame) {
-  const size_t bytes = FrameBytes(frame);
-  const absl::Status admitted = Admit(bytes);
-  Reply reply(shared_from_this(), frame.call_id, bytes);
+  const Footprint request = FootprintOf(frame);
+  const absl::Status admitted = Admit(request);
+  Reply reply(shared_from_this(), frame.call_id, request);
   const auto handler = handlers_->find(static_cast<Method>(frame.method));
   if (!admitted.ok()) {
     reply(admitted);
@@ -288,13 +291,18 @@ void Stream::ServeRequest(Frame frame) {
   }
 }
 
-void Stream::AnswerCall(uint64_t call_id, size_t request_bytes, absl::StatusOr<Message> result) {
+void Stream::AnswerCall(uint64_t call_id, const Footprint& request,
+                        absl::StatusOr<Message> result) {
+  Frame reply = ReplyFrame(call_id, std::move(result));
+  reply.message.lane = request.lane;
+  reply.message.flow = 0;
   bool idle;
   {
     MutexLock lock(mu_);
     --owed_calls_;
-    owed_bytes_ -= request_bytes;
-    if (!closed_) unsent_.Push(ReplyFrame(call_id, std::move(result)));
+    owed_bytes_ -= request.bytes;
+    if (request.flow == 0) --owed_without_flow_;
+    if (!closed_) unsent_.Push(std::move(reply));
     idle = owed_calls_ == 0;
   }
   StepSoon();

@@ -38,7 +38,7 @@ class Stream final : public Origin,
                      public Deferred,
                      public std::enable_shared_from_this<Stream> {
  public:
-  // What is done with a peer that asks for more than kMaxCallsInFlight or kMaxBytesInFlight.
+  // What is done with a peer that asks for more than its lanes hold (lane_room.h).
   enum class Excess {
     kWaits,   // nothing more is read until something is answered
     kRefused  // replies to this end's own calls come the same way, so reading goes on
@@ -93,8 +93,9 @@ class Stream final : public Origin,
   void Deliver(std::vector<Frame> frames);
   void Serve(Frame frame);
   void ServeRequest(Frame frame);
-  absl::Status Admit(size_t request_bytes);
-  void AnswerCall(uint64_t call_id, size_t request_bytes, absl::StatusOr<Message> result) override;
+  absl::Status Admit(const Footprint& request);
+  void AnswerCall(uint64_t call_id, const Footprint& request,
+                  absl::StatusOr<Message> result) override;
   bool OwesTooMuch(size_t more_bytes) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnTurnEnd() override { Step(); }
 
@@ -112,6 +113,7 @@ class Stream final : public Origin,
   size_t counted_bytes_ ABSL_GUARDED_BY(mu_) = 0;  // of `unsent_`, in the sum of all streams
   size_t owed_calls_ ABSL_GUARDED_BY(mu_) = 0;     // requests of the peer whose reply is to come
   size_t owed_bytes_ ABSL_GUARDED_BY(mu_) = 0;     // of these requests
+  size_t owed_without_flow_ ABSL_GUARDED_BY(mu_) = 0;
   bool up_ ABSL_GUARDED_BY(mu_) = false;
   bool reading_ ABSL_GUARDED_BY(mu_) = false;
   bool writing_ ABSL_GUARDED_BY(mu_) = false;

@@ -14,15 +14,18 @@ static_assert(kGraceMs < 1'000, "the API stops within a second");
 
 ApiServer::ApiServer(HttpServerOptions options, const ApiServices& services,
                      const std::vector<ApiAction>& actions)
-    : records_(services.records),
-      dispatcher_(&dispatchers_.emplace_back(services, actions)),
-      http_(std::make_unique<HttpServer>(
-          std::move(options),
-          [this](const HttpRequest& request) {
-            auto page = AnswerForConsole(request);
-            return page ? *std::move(page) : dispatcher_.load()->Handle(request);
-          },
-          &services.clock, &services.random)) {}
+    : records_(services.records), dispatcher_(&dispatchers_.emplace_back(services, actions)) {
+  options.kind_of = [this](const HttpRequest& request) {
+    return dispatcher_.load()->ActionOf(request);
+  };
+  http_ = std::make_unique<HttpServer>(
+      std::move(options),
+      [this](const HttpRequest& request) {
+        auto page = AnswerForConsole(request);
+        return page ? *std::move(page) : dispatcher_.load()->Handle(request);
+      },
+      &services.clock, &services.random);
+}
 
 ApiServer::~ApiServer() { Stop(); }
 

@@ -4,6 +4,7 @@
 
 #include "common/calls/channel.h"
 #include "metadata/client/file_bytes.h"
+#include "metadata/client/lanes.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/rare.h"
 
@@ -59,7 +60,10 @@ class RemoteEndpoint final : public MetadataEndpoint {
   void Execute(SharedRequest request, SegmentCallback done) override {
     const auto method =
         IsRare(*request) ? calls::Method::kMetadataRun : calls::Method::kMetadataExecute;
-    channel_->Call(method, Encode(*request), kCallTimeoutMs,
+    calls::Message message = Encode(*request);
+    message.lane = LaneOf(*request);
+    message.flow = FlowOf(*request);
+    channel_->Call(method, std::move(message), kCallTimeoutMs,
                    [done = std::move(done)](absl::StatusOr<calls::Message> reply) mutable {
                      done(Decode(reply));
                    });

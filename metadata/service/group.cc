@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/limits.h"
 #include "common/log.h"
+#include "metadata/client/lanes.h"
 #include "metadata/contract/client_id.h"
 #include "metadata/contract/mutations.h"
 #include "metadata/contract/served_rules.h"
@@ -26,6 +27,9 @@ constexpr size_t kFollowerCacheBytes = size_t{4} << 20;
 // Most large READs meet one extent, and most large READDIRs a small directory. One that comes to so
 // many rows goes on on a worker.
 constexpr uint64_t kRowsOfShortRead = 32;
+
+// Beyond kMaxReadsInFlight: one for each watch of leases that a group holds (group_leases.cc).
+constexpr size_t kReadsKeptForHeartbeats = 8'192;
 
 // Messages between replicas may be lost; a group that has gone idle says its last three times, and
 // again once in a while, for those that were restarted since.
@@ -80,7 +84,7 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
            .on_rows =
                [this](const Changes& changes) {
                  limit_watch_.Notice(changes);
-                 lock_changes_.Note(changes, machine_.AppliedIndex() + 1);
+                 OnRows(changes);
                }},
           options.node_id, options.voters),
       unlogged_(parts.id, parts.node, &machine_, parts.clock),
@@ -158,6 +162,8 @@ void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
   if (const std::optional<Topic> topic = PolledTopic(*request)) {
     return LongPoll(*topic, std::move(request), std::move(done));
   }
+  if (request->operations_size() == 1 && request->operations(0).has_watch_locks())
+    return WatchLocks(std::move(request), std::move(done));
   if (RepeatsHeldCloses(*request)) return done(OneResult(pb::FS_OK));
   if (IsAboutLeases(*request)) return ExecuteForLeases(std::move(request), bytes, std::move(done));
   if (IsLeaderMemoryCall(*request)) return AnswerFromMemory(std::move(request), std::move(done));
@@ -252,7 +258,9 @@ void Group::ProposeWithoutGrowth(SharedRequest request, SegmentCallback done) {
 }
 
 void Group::Read(SharedRequest request, SegmentCallback done) {
-  if (reads_in_flight_.fetch_add(1, std::memory_order_relaxed) >= kMaxReadsInFlight) {
+  const size_t in_flight = reads_in_flight_.fetch_add(1, std::memory_order_relaxed);
+  if (in_flight >= kMaxReadsInFlight &&
+      (!IsHeartbeat(*request) || in_flight >= kMaxReadsInFlight + kReadsKeptForHeartbeats)) {
     reads_in_flight_.fetch_sub(1, std::memory_order_relaxed);
     CountRefused("reads");
     return done(absl::UnavailableError("too many reads are waiting"));
@@ -320,13 +328,14 @@ int64_t Group::ReadTimeNs() const {
   return parts_.latest_time_ns ? std::max(time_ns, parts_.latest_time_ns()) : time_ns;
 }
 
-void Group::Submit(SegmentCallback done, absl::AnyInvocable<void(SegmentCallback)> job) {
+void Group::Submit(SegmentCallback done, absl::AnyInvocable<void(SegmentCallback)> job,
+                   const Requester& requester) {
   WorkerPool::Job wrapped = [done = std::move(done), job = std::move(job)](bool run) mutable {
     if (run) return job(std::move(done));
     CountRefused("workers");
     done(absl::UnavailableError("too many reads are waiting"));
   };
-  if (!parts_.workers->Submit(wrapped)) wrapped(false);
+  if (!parts_.workers->Submit(wrapped, requester)) wrapped(false);
 }
 
 void Group::AnswerFromMemory(SharedRequest request, SegmentCallback done) {
@@ -341,20 +350,28 @@ void Group::AnswerFromMemory(SharedRequest request, SegmentCallback done) {
     }
     return done(OneResult(pb::FS_OK));
   }
+  const Requester requester = RequesterOf(*request);
   if (operation.has_share_throughput()) {
-    return Submit(std::move(done), [this, request = std::move(request)](SegmentCallback done) {
-      auto response = std::make_unique<pb::SegmentResponse>();
-      *response->add_results()->mutable_grants() = throughput_.Share(
-          request->operations(0).share_throughput(), [this] { return machine_.Snapshot(); },
-          clock_.WallMs(), NowMs());
-      done(std::move(response));
-    });
+    return Submit(
+        std::move(done),
+        [this, request = std::move(request)](SegmentCallback done) {
+          auto response = std::make_unique<pb::SegmentResponse>();
+          *response->add_results()->mutable_grants() = throughput_.Share(
+              request->operations(0).share_throughput(), [this] { return machine_.Snapshot(); },
+              clock_.WallMs(), NowMs());
+          done(std::move(response));
+        },
+        requester);
   }
   if (roster_ == nullptr) return done(OneResult(pb::FS_NOTSUPP));
-  Submit(std::move(done), [this, request = std::move(request)](SegmentCallback done) {
-    const pb::DataNodeHeartbeat& heartbeat = request->operations(0).data_node_heartbeat();
-    done(OneResult(roster_->HearDataNode(Transaction(machine_.Snapshot()), heartbeat, NowMs())));
-  });
+  Submit(
+      std::move(done),
+      [this, request = std::move(request)](SegmentCallback done) {
+        const pb::DataNodeHeartbeat& heartbeat = request->operations(0).data_node_heartbeat();
+        done(
+            OneResult(roster_->HearDataNode(Transaction(machine_.Snapshot()), heartbeat, NowMs())));
+      },
+      requester);
 }
 
 // The others elect a leader without this replica if it led, and give it their state anew.

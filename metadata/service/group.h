@@ -11,7 +11,9 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -28,6 +30,7 @@
 #include "metadata/service/lease_renewals.h"
 #include "metadata/service/lease_table.h"
 #include "metadata/service/lock_changes.h"
+#include "metadata/service/lock_journal.h"
 #include "metadata/service/metadata_service.h"
 #include "metadata/service/node_roster.h"
 #include "metadata/service/proposal_queue.h"
@@ -131,8 +134,10 @@ class Group {
 
   // Of held requests (group_waits.cc).
   void BeginWaits(uint64_t term);
+  void OnRows(const Changes& changes);
   void OnChanged(Topic topic, uint64_t index);
   void LongPoll(Topic topic, SharedRequest request, SegmentCallback done);
+  void WatchLocks(SharedRequest request, SegmentCallback done);
   // `deadline_ms`: of the request's wait for recalls; 0: it has not waited yet.
   void ProposeAndWait(SharedRequest request, size_t bytes, int64_t deadline_ms,
                       SegmentCallback done);
@@ -174,7 +179,8 @@ class Group {
   void AnswerFromMemory(SharedRequest request, SegmentCallback done);
 
   // Queues a job that owns a callback; a full pool answers it.
-  void Submit(SegmentCallback done, absl::AnyInvocable<void(SegmentCallback)> job);
+  void Submit(SegmentCallback done, absl::AnyInvocable<void(SegmentCallback)> job,
+              const Requester& requester = {});
 
   void ExpireOverdue();
   void Expire(absl::Span<const uint64_t> clients);
@@ -219,6 +225,8 @@ class Group {
   std::array<WaitList, kTopics> waits_;
   std::array<std::atomic<uint64_t>, kTopics> changed_index_{};  // no later entry changed the topic
   LockChanges lock_changes_;
+  LockJournal lock_journal_;
+  std::set<std::pair<Topic, FileSystemId>> subjects_;  // the applier's, from OnRows to OnChanged
   MetadataStateMachine machine_;
   UnloggedRows unlogged_;
   const std::shared_ptr<ReadyReads> ready_reads_;

@@ -14,10 +14,10 @@
 namespace openefs::metadata {
 namespace {
 
-// Both kinds wait in one list, and watches leave room for changes. A front-end has one watch for
-// each file system. Whoever finds no room tries again.
+// A front-end has one watch for each file system. Held changes have their own list, of which one
+// file system can take a third. Whoever finds no room tries again.
 constexpr WaitList::Limits kWatchLimits = {.total = 8'192, .per_client = 8'192};
-constexpr WaitList::Limits kLeaseWaitLimits = {.total = 12'288, .per_client = 12'288};
+constexpr WaitList::Limits kLeaseWaitLimits = {.total = 12'288, .per_client = 4'096};
 
 // As in a read at the leader: from here on a long read goes on on a worker.
 constexpr uint64_t kRowsOfShortLeasedRead = 32;
@@ -72,6 +72,7 @@ void Group::WatchLeases(SharedRequest request, SegmentCallback done) {
     done(std::move(response));
   };
   WaitList::Waiter waiter;
+  waiter.subject = holder.first;
   waiter.deadline_ms = NowMs() + std::min(request->wait_ms(), renewals_.lease_ms());
   waiter.is_ready = [this, key = keys::LeaseHolder(holder.first, holder.second),
                      known = watch.known_recalls(), waits = request->wait_ms() != 0] {
@@ -134,6 +135,8 @@ void Group::AwaitLeases(SharedRequest request, std::vector<std::string> rows,
                         SegmentCallback done) {
   WaitList::Waiter waiter;
   waiter.deadline_ms = NowMs() + 2 * int64_t{renewals_.lease_ms()};
+  const FileSystemId fs_id = FileSystemOfLeaseRow(rows.front());
+  if (fs_id == FileSystemOfLeaseRow(rows.back())) waiter.subject = fs_id;  // the rows are sorted
   waiter.is_ready = WhenGone(std::move(rows));
   waiter.wake = [this, request = std::move(request),
                  done = std::move(done)](WaitList::End end) mutable {
@@ -143,7 +146,7 @@ void Group::AwaitLeases(SharedRequest request, std::vector<std::string> rows,
     }
     ProposeAndWait(request, request->ByteSizeLong(), 0, std::move(done));
   };
-  waits_.at(static_cast<size_t>(Topic::kLeases)).Add(std::move(waiter), kLeaseWaitLimits);
+  waits_.at(static_cast<size_t>(Topic::kReturnedLeases)).Add(std::move(waiter), kLeaseWaitLimits);
 }
 
 void Group::TendLeases() {

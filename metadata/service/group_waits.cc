@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "common/crc64.h"
 #include "common/metrics/metrics.h"
 #include "metadata/service/group.h"
 #include "metadata/service/request_check.h"
@@ -13,8 +14,8 @@ namespace {
 
 // No caller's RPC lasts longer.
 constexpr uint32_t kMaxHoldMs = 30'000;
-// A process has one poll for each topic, and one for each awaited lock range. Beyond the limit,
-// callers poll at intervals.
+// A process has one poll for each topic, and one for each file system with lock waiters. Beyond the
+// limit, callers poll at intervals.
 constexpr WaitList::Limits kPollLimits = {.total = 8'192, .per_client = 8'192};
 // A held mutation occupies a slot of its session and of its front-end's scheduler. Enough must stay
 // free for DELEGRETURN.
@@ -34,6 +35,13 @@ SharedRequest WithoutWaiting(const pb::SegmentRequest& request) {
   return impatient;
 }
 
+// Whatever their order.
+uint64_t DigestOfClients(const std::vector<uint64_t>& clients) {
+  uint64_t digest = 0;
+  for (const uint64_t client : clients) digest += Crc64(client);
+  return digest;
+}
+
 }  // namespace
 
 // A snapshot or a restart may have hidden any earlier change.
@@ -46,18 +54,37 @@ void Group::BeginWaits(uint64_t term) {
 
 void Group::EndWaits() {
   for (WaitList& waits : waits_) waits.Close();
+  lock_journal_.Clear();
 }
 
 void Group::ExpireWaits() {
   TendLeases();
   const int64_t now_ms = NowMs();
   for (WaitList& waits : waits_) waits.WakeExpired(now_ms);
+  lock_journal_.ForgetUnwatched(now_ms);
+}
+
+void Group::OnRows(const Changes& changes) {
+  lock_changes_.Note(changes, machine_.AppliedIndex() + 1);
+  lock_journal_.Stage(changes);
+  for (const ChangedRow& row : changes) {
+    if (const auto subject = SubjectOf(row)) subjects_.insert(*subject);
+  }
 }
 
 void Group::OnChanged(Topic topic, uint64_t index) {
   changed_index_.at(static_cast<size_t>(topic)) = index;
   if (topic == Topic::kLeases) renewals_.NoteChange();
-  waits_.at(static_cast<size_t>(topic)).WakeReady();
+  if (topic == Topic::kLocks) lock_journal_.Publish();
+  WaitList& waits = waits_.at(static_cast<size_t>(topic));
+  auto subject = subjects_.lower_bound({topic, 0});
+  while (subject != subjects_.end() && subject->first == topic) {
+    const FileSystemId fs_id = subject->second;
+    subjects_.erase(subject);
+    waits.WakeReady(fs_id);  // in tests the next entry may be applied inside it
+    subject = subjects_.lower_bound({topic, 0});
+  }
+  waits.WakeReady();
 }
 
 // The wait only delays an ordinary linearizable read.
@@ -87,6 +114,32 @@ void Group::LongPoll(Topic topic, SharedRequest request, SegmentCallback done) {
             });
   };
   waits_.at(list).Add(std::move(waiter), kPollLimits);
+}
+
+// The read proves that this group still leads and serves the file system.
+void Group::WatchLocks(SharedRequest request, SegmentCallback done) {
+  const FileSystemId fs_id = request->fs_id();
+  const uint64_t cursor = request->poll_index();
+  lock_journal_.Watch(fs_id, NowMs());
+  WaitList::Waiter waiter;
+  waiter.subject = fs_id;
+  waiter.deadline_ms = NowMs() + std::min(request->wait_ms(), kMaxHoldMs);
+  waiter.is_ready = [this, fs_id, cursor] { return lock_journal_.HasNews(fs_id, cursor); };
+  waiter.wake = [this, fs_id, cursor, request = std::move(request),
+                 done = std::move(done)](WaitList::End end) mutable {
+    if (end == WaitList::End::kClosed) return done(NotLeader());
+    Read(std::move(request),
+         [this, fs_id, cursor, end, done = std::move(done)](Response response) mutable {
+           if (!response.ok() || (*response)->results(0).error() != pb::FS_OK)
+             return done(std::move(response));
+           pb::LockChangesResult& result = *(*response)->mutable_results(0)->mutable_lock_changes();
+           result = lock_journal_.Since(fs_id, cursor);
+           result.set_lapsed_digest(DigestOfClients(leases_.Lapsed(NowMs())));
+           if (end == WaitList::End::kNoRoom) result.clear_cursor();
+           done(std::move(response));
+         });
+  };
+  waits_.at(static_cast<size_t>(Topic::kLocks)).Add(std::move(waiter), kPollLimits);
 }
 
 void Group::ProposeAndWait(SharedRequest request, size_t bytes, int64_t deadline_ms,

@@ -1,5 +1,6 @@
 // When the locks of each file last changed, so that a change wakes only the polls for that file.
-// Files share places by a hash, so a poll may also wake for another file.
+// Files share places by a hash, so a poll may also wake for another file. Only front-ends of
+// release 0.3.0 have the leader hold such polls; later ones watch the journal (lock_journal.h).
 #pragma once
 
 #include <array>

@@ -117,8 +117,9 @@ void RelayService::Forward(calls::Message message, calls::ReplyCallback reply,
   }
   const auto method = static_cast<calls::Method>(request.method());
   const Role role = caller.identity() != nullptr ? caller.identity()->role : Role::kControl;
+  message.header = std::move(*request.mutable_header());
   connection.link->channel().Call(
-      method, {std::move(*request.mutable_header()), std::move(message.payload)},
+      method, std::move(message),
       std::clamp<int64_t>(request.timeout_ms(), 1, calls::kMaxRelayedCallMs),
       [method, role, reply = std::move(reply)](absl::StatusOr<calls::Message> outcome) mutable {
         if (outcome.ok() && CarriesOperations(method))

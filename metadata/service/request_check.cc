@@ -7,6 +7,7 @@
 #include "common/front_ends.h"
 #include "common/limits.h"
 #include "common/user_groups.h"
+#include "metadata/client/lanes.h"
 #include "metadata/contract/client_id.h"
 #include "metadata/contract/operation_properties.h"
 #include "metadata/contract/replay_slots.h"
@@ -162,6 +163,13 @@ absl::Status CheckRequest(const pb::SegmentRequest& request, size_t bytes) {
 }
 
 Requester RequesterOf(const pb::SegmentRequest& request) {
+  // Heartbeats take turns like a file system of their own, whose clients are their kinds.
+  constexpr uint64_t kHeartbeats = UINT64_MAX;
+  if (IsHeartbeat(request)) {
+    return {.file_system = kHeartbeats,
+            .client = static_cast<uint64_t>(request.operations(0).kind_case()),
+            .below_guarantee = {.file_system = true}};
+  }
   const uint64_t client =
       request.host() != 0 ? request.host() : ClientOfSession(request.slot().session_id());
   if (IsSharded(request.fs_id()))

@@ -16,6 +16,10 @@ constexpr int64_t kRenewMs = 1'000;
 // For so long the one who had an address before may answer for it, too.
 constexpr int64_t kContestedMs = kLifetimeMs + HostAddresses::kSlackMs;
 
+// Lapses count as a row while they are so close. From the third on, no single outage explains them.
+constexpr int64_t kLapseRowMs = 30'000;
+constexpr uint32_t kRepeatedLapses = 3;
+
 std::vector<std::string> List(const std::set<std::string>& addresses) {
   return {addresses.begin(), addresses.end()};
 }
@@ -34,9 +38,24 @@ void AddressKeeper::Take(const pb::FrontEndsResult& answer,
   if (now_ms - renewed_ms_ >= kRenewMs) Renew(now_ms);
 }
 
+bool AddressKeeper::HasLapsed(int64_t now_ms) const {
+  return !held_.empty() && now_ms - renewed_ms_ >= kLifetimeMs;
+}
+
+size_t AddressKeeper::lapsed() const {
+  return lapsed_.size() + (HasLapsed(clock_->MonotonicMs()) ? held_.size() : 0);
+}
+
+uint32_t AddressKeeper::repeated_lapses() const {
+  const bool goes_on = clock_->MonotonicMs() - lapse_ms_ < kLapseRowMs;
+  return goes_on && lapses_in_row_ >= kRepeatedLapses ? lapses_in_row_ : 0;
+}
+
 // Others may have what was not renewed in time: it has to be taken anew.
 void AddressKeeper::NoticeLapse(int64_t now_ms) {
-  if (held_.empty() || now_ms - renewed_ms_ < kLifetimeMs) return;
+  if (!HasLapsed(now_ms)) return;
+  if (now_ms - std::exchange(lapse_ms_, now_ms) >= kLapseRowMs) lapses_in_row_ = 0;
+  ++lapses_in_row_;
   Log(LogLevel::kWarning, "server.addresses_lapsed",
       {{"addresses", held_.size()}, {"silent_ms", now_ms - renewed_ms_}});
   for (const auto& [address, holding] : std::exchange(held_, {})) lapsed_.insert(address);

@@ -55,6 +55,11 @@ class AddressKeeper {
   // Whether this host can be a holder of addresses now. Any thread.
   bool MayHold() const { return host_->IsReachable(); }
 
+  // Of the addresses that this host should have, how many the kernel has taken away.
+  size_t lapsed() const;
+  // How often they have lapsed in a row, if they keep doing so. Otherwise 0.
+  uint32_t repeated_lapses() const;
+
   size_t held() const { return held_.size(); }
   // What counts towards kMostAddresses.
   size_t weight() const;
@@ -68,6 +73,7 @@ class AddressKeeper {
     int64_t other_since_ms = 0;  // since when another one is to hold it; 0: it is ours
   };
 
+  bool HasLapsed(int64_t now_ms) const;
   void NoticeLapse(int64_t now_ms);
   void Divide(const pb::FrontEndsResult& answer, const std::vector<std::string>& addresses,
               const AddressesByZone& foreign, const std::set<std::string>& unused, int64_t now_ms);
@@ -86,6 +92,8 @@ class AddressKeeper {
   // back.
   std::set<std::string> lapsed_;
   int64_t renewed_ms_ = 0;
+  int64_t lapse_ms_ = 0;  // when the last one was noticed
+  uint32_t lapses_in_row_ = 0;
   ConflictDetector detector_;
   std::map<std::string, std::vector<uint64_t>> standbys_;  // by orphaned zone
 };

@@ -226,6 +226,9 @@ awaitable<void> Connection::Handshake() {
 awaitable<void> Connection::Identify() {
   if (closed_) co_return;
   state_->on_park = std::bind_front(&Connection::OnPark, this);
+  state_->post = [executor = socket_.get_executor()](std::function<void()> task) {
+    boost::asio::post(executor, std::move(task));
+  };
   state_->peer_port = route_.client_port;
   std::optional<std::string> certificate;
   if (tls_ != nullptr) certificate = tls_->PeerCertificate();

@@ -27,6 +27,10 @@ int64_t SlotCost(const Scheduler::Call& call) {
   return static_cast<int64_t>(call.bytes + kItemCostBytes);
 }
 
+void NoteLate(const Scheduler::Call& call) {
+  if (call.on_late) call.on_late();
+}
+
 struct SchedulerMetrics {
   static SchedulerMetrics& Get() {
     static SchedulerMetrics all;
@@ -64,6 +68,8 @@ bool Scheduler::TryEnter(Call* call, int64_t now_ns) {
   if (!file_system.stalled) {
     if (gate.room <= 0 && file_system.calls > 0) return false;
     if (gate.room > 0) gate.Occupy(call, now_ns);
+  } else {
+    NoteLate(*call);
   }
   ++file_system.calls;
   return true;
@@ -105,6 +111,7 @@ void Scheduler::Tick(int64_t now_ns) {
       FileSystem& file_system = gate.file_systems.at(overdue->requester.file_system);
       file_system.stalled = file_system.served_ns <= overdue->admitted_ns;
       gate.Vacate(overdue);
+      NoteLate(*overdue);
       SchedulerMetrics::Get().overdue.Add();
     }
     gate.Dispatch(now_ns);
@@ -129,7 +136,11 @@ void Scheduler::Gate::Dispatch(int64_t now_ns) {
   if (room <= 0) return;
   while (room > -batch && !queue.empty()) {
     Queued next = queue.Pop();
-    if (!file_systems.at(next.call->requester.file_system).stalled) Occupy(next.call, now_ns);
+    if (file_systems.at(next.call->requester.file_system).stalled) {
+      NoteLate(*next.call);
+    } else {
+      Occupy(next.call, now_ns);
+    }
     next.go();
   }
 }

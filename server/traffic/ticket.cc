@@ -114,9 +114,10 @@ boost::asio::awaitable<bool> Ticket::WaitForReplyRoom(rpc::ReplyRoom& room, size
 
 Slot::Slot(Ticket* ticket, Resource resource, uint64_t bytes) : ticket_(ticket) {
   if (ticket_ == nullptr) return;
-  call_ = {std::move(resource), ticket_->requester_, bytes};
+  call_ = {std::move(resource), ticket_->requester_, bytes, [this] { ParkSoon(); }};
   came_ns_ = ticket_->clock_.MonotonicNs();
   entered_ = scheduler().TryEnter(&call_, came_ns_);
+  if (!entered_ && ticket_->must_be_fresh_) ParkSoon();  // no gate will find it overdue
 }
 
 Slot::~Slot() {
@@ -127,6 +128,18 @@ Slot::~Slot() {
   } else if (served_ && !ticket_->owes_slot()) {
     ticket_->owed_slot_ = Ticket::OwedSlot{call_.resource, call_.bytes, now_ns - came_ns_};
   }
+  if (late_ != nullptr && std::exchange(*late_, Late::kEnded) == Late::kParked)
+    ticket_->connection_.Park(false, ticket_->record_bytes_);
+}
+
+// The destructor reads late_ only after Leave, so the scheduler's lock orders the two.
+void Slot::ParkSoon() {
+  late_ = std::make_shared<Late>(Late::kNoticed);
+  ticket_->connection_.state_->post([late = late_, ticket = ticket_] {
+    if (*late == Late::kEnded) return;
+    *late = Late::kParked;
+    ticket->connection_.Park(true, ticket->record_bytes_);
+  });
 }
 
 // The wait outlasts the connection, as a running call does. Every gate keeps moving.

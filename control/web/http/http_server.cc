@@ -13,7 +13,6 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/thread_pool.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/parser.hpp>
@@ -33,6 +32,7 @@
 #include "common/log.h"
 #include "common/metrics/metrics.h"
 #include "common/mutex.h"
+#include "control/web/http/handler_pool.h"
 #include "control/web/http/http_answer.h"
 #include "control/web/http/http_socket.h"
 #include "control/web/http/origin.h"
@@ -175,7 +175,7 @@ class Engine {
         handler_(std::move(handler)),
         clock_(clock),
         random_(random),
-        pool_(options_.limits.threads) {}
+        pool_(options_.limits.threads, options_.limits.max_waiting) {}
   ~Engine();
 
   absl::Status Start();
@@ -227,7 +227,6 @@ class Engine {
   std::array<Line, kStates> lines_;  // in each the one first that has been in it longest
   size_t connections_ = 0;
   size_t held_bytes_ = 0;
-  size_t running_ = 0;  // requests that were given to the pool
   bool stopping_ = false;
 
   Mutex mu_;
@@ -239,7 +238,7 @@ class Engine {
       asio::make_work_guard(context_);
   std::deque<tcp::acceptor> acceptors_;
   asio::steady_timer sweep_{context_};
-  asio::thread_pool pool_;
+  HandlerPool pool_;
   std::thread thread_;
 };
 
@@ -425,19 +424,16 @@ void Engine::Sweep() {
 
 void Engine::Run(std::shared_ptr<Connection> connection, HttpRequest request) {
   Enter(*connection, State::kRunning);
-  if (running_ >= options_.limits.threads + options_.limits.max_waiting) {
-    return connection->Answer(Busy());
-  }
-  ++running_;
-  asio::post(pool_, [this, connection = std::move(connection), request = std::move(request),
-                     since_ms = clock_->MonotonicMs()]() mutable {
+  const std::string kind = options_.kind_of ? options_.kind_of(request) : "";
+  auto job = [this, connection, request = std::move(request),
+              since_ms = clock_->MonotonicMs()]() mutable {
     HttpResponse response = Call(request, since_ms);
-    asio::post(context_, [this, connection = std::move(connection),
-                          response = std::move(response)]() mutable {
-      --running_;
-      connection->Answer(std::move(response));
-    });
-  });
+    asio::post(context_,
+               [connection = std::move(connection), response = std::move(response)]() mutable {
+                 connection->Answer(std::move(response));
+               });
+  };
+  if (!pool_.Submit(kind, std::move(job))) connection->Answer(Busy());
 }
 
 // On a thread of the pool.
@@ -567,8 +563,7 @@ Engine::~Engine() {
   context_.stop();
   if (thread_.joinable()) thread_.join();
   CloseAll();    // this thread is the only one now
-  pool_.stop();  // what still waits for a thread has no client any more
-  pool_.join();
+  pool_.Stop();  // what still waits for a thread has no client any more
 }
 
 }  // namespace

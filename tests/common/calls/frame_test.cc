@@ -68,6 +68,29 @@ TEST_CASE("a batch is what proto/calls.proto says") {
   CHECK(frames->at(1).status == absl::StatusCode::kUnauthenticated);
 }
 
+TEST_CASE("a heartbeat is written before the data that waits, and keeps its lane and flow") {
+  FrameQueue queue;
+  const Buffer data = Buffer::FromString(std::string(kBatchBytes, 'x'));
+  for (uint64_t id = 1; id <= 3; ++id) queue.Push(Request(id, "", {data}));
+  Frame heartbeat = Request(4, "alive");
+  heartbeat.message.lane = Lane::kHeartbeats;
+  heartbeat.message.flow = UINT64_MAX;
+  queue.Push(heartbeat);
+  const BufferList bytes = queue.TakeBatch();
+  const Frame first = DecodeBatch(bytes).value().front();
+  CHECK(first.call_id == 4);
+  CHECK(first.message.lane == Lane::kHeartbeats);
+  CHECK(first.message.flow == UINT64_MAX);
+
+  pb::Batch batch;
+  REQUIRE(batch.ParseFromString(Join(bytes)));
+  CHECK(batch.frames(0).flow() == UINT64_MAX);
+  CHECK(batch.frames(0).lane() == 2);
+  batch.mutable_frames(0)->set_lane(kLanes);
+  const auto later = DecodeBatch({Buffer::Copy(batch.SerializeAsString())});
+  CHECK(later.value().front().message.lane == Lane::kRequests);
+}
+
 TEST_CASE("what a later version adds to a frame is passed over") {
   pb::Batch batch;
   batch.add_frames()->set_kind(pb::Frame::ONE_WAY);

@@ -1,6 +1,7 @@
 // The whole server, over TCP.
 #include "control/api/api_server.h"
 
+#include <algorithm>
 #include <catch2/catch.hpp>
 #include <string>
 #include <thread>
@@ -37,6 +38,25 @@ TEST_CASE("a signed request comes through, another does not", "[api]") {
   CHECK(client.Receive()->body == "{\"ok\":true}");
   client.Send("GET /2015-02-01/file-systems HTTP/1.1\r\nHost: a\r\n\r\n");
   CHECK(client.Receive()->status == 403);
+}
+
+TEST_CASE("requests of an action that hangs leave threads and places to other actions", "[api]") {
+  TestServer test;
+  RawClient known(test.server.port());
+  known.Send(test.Get());
+  CHECK(known.Receive()->status == 200);
+  test.metadata.Silence();
+  std::vector<RawClient> clients;
+  const HttpLimits limits;
+  for (size_t i = 0; i <= limits.threads + limits.max_waiting; ++i) {
+    clients.emplace_back(test.server.port());
+    clients.back().Send(test.Get());
+  }
+  Await([&] {  // the last one is refused
+    return std::ranges::any_of(clients, [](RawClient& each) { return each.AnswersWithin(0); });
+  });
+  known.Send("GET /console/ HTTP/1.1\r\nHost: a\r\n\r\n");
+  CHECK(known.Receive()->status == 200);
 }
 
 TEST_CASE("stopping does not wait for metadata that never answers", "[api]") {

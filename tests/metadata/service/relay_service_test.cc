@@ -1,6 +1,7 @@
 // A relay between real servers with real certificates. tests/cli/partition_test.py breaks links.
 #include "metadata/service/relay_service.h"
 
+#include <atomic>
 #include <catch2/catch.hpp>
 
 #include "common/calls/security.h"
@@ -23,8 +24,10 @@ struct RelayLab {
   RelayLab() {
     REQUIRE(WriteFileDurably(directory / "ca.pem", authority.certificate).ok());
     leader = calls::MakeServer(SecurityOf(Role::kMetadata, 2));
-    leader->Register(calls::Method::kMetadataExecute, [](const calls::Message&,
-                                                         calls::ReplyCallback reply) {
+    leader->Register(calls::Method::kMetadataExecute, [this](const calls::Message& request,
+                                                             calls::ReplyCallback reply) {
+      lane = request.lane;
+      flow = request.flow;
       pb::SegmentResponse response;
       response.add_results()->mutable_cluster_state()->mutable_secrets()->set_handle_key("secret");
       reply(calls::Message{response.SerializeAsString(), {}});
@@ -66,7 +69,8 @@ struct RelayLab {
     RelayedOutcome outcome;
     openefs::Await([&] {
       outcome = StopSignal::Wait<RelayedOutcome>(std::make_shared<StopSignal>(), [&](auto done) {
-        calls::CallThrough(*channel, target, method, {request.SerializeAsString(), {}},
+        calls::CallThrough(*channel, target, method,
+                           {request.SerializeAsString(), {}, calls::Lane::kWaits, 7},
                            calls::kMaxRelayedCallMs, std::move(done));
       });
       return outcome.status().ToString().find("no connection") == std::string::npos;
@@ -74,6 +78,9 @@ struct RelayLab {
     return outcome;
   }
 
+  // Of the last call that the leader got.
+  std::atomic<calls::Lane> lane = calls::Lane::kRequests;
+  std::atomic<uint64_t> flow = 0;
   TempDir directory;
   tls::Credential authority = tls::MakeAuthority("openefs").value();
   std::unique_ptr<calls::Server> leader;
@@ -84,7 +91,7 @@ struct RelayLab {
 
 TEST_CASE("a relay gives no caller more rights or secrets than it has") {
   using enum calls::Method;
-  const RelayLab lab;
+  RelayLab lab;
   pb::SegmentRequest request;
   request.add_operations()->mutable_get_cluster_state();
   for (const Role role : {Role::kFrontend, Role::kDataNode}) {
@@ -103,9 +110,16 @@ TEST_CASE("a relay gives no caller more rights or secrets than it has") {
   }
 }
 
+TEST_CASE("a relay keeps a call in its lane and flow") {
+  RelayLab lab;
+  REQUIRE(lab.Ask(Role::kControl, kRelayedLeader, calls::Method::kMetadataExecute).ok());
+  CHECK(lab.lane == calls::Lane::kWaits);
+  CHECK(lab.flow == 7);
+}
+
 TEST_CASE("a relay keeps the meaning of errors") {
   using enum calls::Method;
-  const RelayLab lab;
+  RelayLab lab;
   CHECK(lab.Ask(Role::kFrontend, kRelayedDisk, kPutFragment).status() ==
         absl::ResourceExhaustedError("full"));
   const absl::Status unknown =

@@ -260,6 +260,24 @@ TEST_CASE("after a long silence of the metadata connections go on at the same ad
   for (const auto& [id, each] : zone.front_ends) CHECK(each.host.closed.empty());
 }
 
+TEST_CASE("a front-end knows while its addresses have lapsed, and when they keep doing so") {
+  Zone zone(1);
+  Member& member = zone.front_ends.at(1);
+  for (const uint32_t repeated : {0, 0, 3, 4}) {
+    member.reaches_metadata = false;
+    zone.Run(2'000);
+    CHECK(member.keeper.lapsed() == 0);
+    zone.Run(4'000);
+    CHECK(member.keeper.lapsed() == zone.addresses.size());
+    member.reaches_metadata = true;
+    zone.Run(2'000);
+    CHECK(member.keeper.lapsed() == 0);
+    CHECK(member.keeper.repeated_lapses() == repeated);
+  }
+  zone.Run(30'000);
+  CHECK(member.keeper.repeated_lapses() == 0);
+}
+
 TEST_CASE("who says that it stops is relieved at the next heartbeat") {
   Zone zone(2);
   REQUIRE(zone.Reached(1) > 0);

@@ -3,7 +3,9 @@
 #include <cstdint>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "common/metrics/metrics.h"
 #include "tests/common/wait.h"
 #include "tests/server/support/file_client.h"
 #include "tests/server/support/local_cluster.h"
@@ -29,14 +31,14 @@ struct LockWaitingClient {
     });
   }
 
-  // For byte 0, by the lock state if there is one. Returns the flags of SEQUENCE.
+  // For the byte at `offset`, by the lock state if there is one. Returns the flags of SEQUENCE.
   uint32_t Wait(nfsstat4 expected, const std::string& owner, const Stateid& lock = "") {
     NfsClient& nfs = files.nfs();
     CompoundReply reply =
         nfs.Run(nfs.InSession().PutFh(file.handle).Op(OP_LOCK, [&](xdr::Writer& writer) {
           writer.U32(WRITEW_LT);
           writer.Bool(false);
-          writer.U64(0);
+          writer.U64(offset);
           writer.U64(1);
           writer.Bool(lock.empty());
           if (lock.empty()) writer.U32(0);
@@ -68,13 +70,15 @@ struct LockWaitingClient {
 
   FileClient files;
   OpenedFile file;
+  uint64_t offset = 0;
 };
 
 // The holder has byte 0 of "f", through another front-end than the waiter's.
 struct LockContest {
   void Unlock() { REQUIRE(holder.Unlock(held, lock, 0, 1) == NFS4_OK); }
 
-  LocalCluster cluster{2};
+  int64_t lease_ms = 60'000;
+  LocalCluster cluster{2, lease_ms};
   FileClient holder{cluster.port(0), "holder"};
   OpenedFile held = holder.Open("f");
   Stateid lock = holder.Lock(held, "holder", 0, 1).second;
@@ -107,6 +111,47 @@ TEST_CASE("lock notices: waiters hear in their order, also behind one that has g
   test.Unlock();
   for (const char* owner : {"gives up", "second", "third"})
     CHECK(test.waiter.NextNotice() == owner);
+}
+
+uint64_t LockChecks() {
+  return metrics::GetCounter("openefs_nfs_lock_checks_total",
+                             "Calls that asked whether an awaited lock is free")
+      .Value();
+}
+
+TEST_CASE("lock notices: locks that stay held cost nothing while others pass on") {
+  constexpr uint64_t kWaiters = 100;
+  LockContest test;
+  std::vector<Stateid> locks;
+  for (uint64_t i = 1; i <= kWaiters; ++i) {
+    locks.push_back(test.holder.Lock(test.held, std::to_string(i), 2 * i, 1).second);
+    test.waiter.offset = 2 * i;
+    test.waiter.Wait(NFS4ERR_DENIED, std::to_string(i));
+  }
+  const uint64_t before = LockChecks();
+  for (uint64_t i = 1; i <= kWaiters; ++i) {
+    REQUIRE(test.holder.Unlock(test.held, locks[i - 1], 2 * i, 1) == NFS4_OK);
+    REQUIRE(test.waiter.NextNotice() == std::to_string(i));
+  }
+  // One for each release, and those of the waiters' arrival that were still due.
+  CHECK(LockChecks() - before <= 3 * kWaiters);
+}
+
+TEST_CASE("lock notices: a waiter hears when the holder's lease has lapsed") {
+  LockContest test{.lease_ms = 1'500};
+  REQUIRE(test.holder.Stat("f").status == NFS4_OK);
+  test.waiter.Wait(NFS4ERR_DENIED, "waits");
+  CHECK(test.waiter.NextNotice() == "waits");
+}
+
+TEST_CASE("lock notices: a waiter hears also from a leader that cannot watch locks") {
+  LockContest test;
+  test.cluster.RefuseLockWatches();
+  const uint64_t before = LockChecks();
+  test.waiter.Wait(NFS4ERR_DENIED, "waits");
+  Await([before] { return LockChecks() >= before + 2; });
+  test.Unlock();
+  CHECK(test.waiter.NextNotice() == "waits");
 }
 
 TEST_CASE("lock notices: one for a lock state names its owner") {

@@ -29,6 +29,22 @@ pb::Operation FormatClusterOperation() {
   return operation;
 }
 
+class WatchRefuser final : public metadata::MetadataEndpoint {
+ public:
+  WatchRefuser(std::unique_ptr<MetadataEndpoint> inner, const std::atomic<bool>* refuses)
+      : inner_(std::move(inner)), refuses_(refuses) {}
+
+  void Execute(metadata::SharedRequest request, metadata::SegmentCallback done) override {
+    if (*refuses_ && request->operations(0).has_watch_locks())
+      return done(absl::InvalidArgumentError("an unknown operation"));
+    inner_->Execute(std::move(request), std::move(done));
+  }
+
+ private:
+  const std::unique_ptr<MetadataEndpoint> inner_;
+  const std::atomic<bool>* const refuses_;
+};
+
 // A data node behind a switch.
 class SwitchedClient final : public datastore::DataNodeClient {
  public:
@@ -125,7 +141,8 @@ void LocalCluster::SetUnreachable(NodeId node, bool unreachable) {
 
 std::unique_ptr<metadata::MetadataClient> LocalCluster::NewMetadataClient() {
   std::map<NodeId, std::unique_ptr<metadata::MetadataEndpoint>> endpoints;
-  endpoints[1] = metadata::MakeDirectEndpoint(metadata_.get());
+  endpoints[1] = std::make_unique<WatchRefuser>(metadata::MakeDirectEndpoint(metadata_.get()),
+                                                &refuses_lock_watches_);
   return metadata::MakeMetadataClient(std::move(endpoints), {});
 }
 

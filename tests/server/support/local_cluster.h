@@ -36,6 +36,9 @@ class LocalCluster {
   // 5 and 6.
   void SetUnreachable(NodeId node, bool unreachable);
 
+  // From now on the metadata refuses to watch locks, as release 0.3.0 does.
+  void RefuseLockWatches() { refuses_lock_watches_ = true; }
+
  private:
   void Start();
   void Stop();
@@ -50,6 +53,7 @@ class LocalCluster {
   const int64_t lease_ms_;  // of the metadata service
   TempDir directory_;
   const size_t front_end_count_;
+  std::atomic<bool> refuses_lock_watches_ = false;
 
   std::unique_ptr<replication::LocalNetwork> network_;
   std::unique_ptr<replication::Transport> transport_;

@@ -3,7 +3,9 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <catch2/catch.hpp>
+#include <functional>
 #include <list>
+#include <vector>
 
 namespace openefs::traffic {
 namespace {
@@ -16,6 +18,7 @@ TEST_CASE("replies to requests that passed a full gate take their slots one by o
   const FlowSettings settings{.fs_id = 1};
   rpc::ConnectionState state;
   state.on_park = [](bool, size_t) {};
+  state.post = [](const std::function<void()>&) {};
   Connection connection(std::make_shared<Flow>(settings, &scheduler, &clock), settings, "client",
                         &state);
   Scheduler::Call first;
@@ -42,6 +45,36 @@ TEST_CASE("replies to requests that passed a full gate take their slots one by o
   CHECK(tickets.empty());
   // No machine can make timers shorter.
   CHECK(SystemClock::Get()->MonotonicMs() - began_ms >= kRequests * kRanMs);
+}
+
+TEST_CASE("requests whose calls hang are parked, and leave the server's budget to others") {
+  ManualClock clock;
+  const FlowSettings settings{.fs_id = 1};
+  rpc::ConnectionState state;
+  int parked = 0;
+  std::vector<std::function<void()>> posted;
+  state.on_park = [&parked](bool waits, size_t) { parked += waits ? 1 : -1; };
+  state.post = [&posted](std::function<void()> task) { posted.push_back(std::move(task)); };
+  const auto run_posted = [&posted] {
+    for (const auto& task : std::exchange(posted, {})) task();
+  };
+  Scheduler scheduler;
+  Connection connection(std::make_shared<Flow>(settings, &scheduler, &clock), settings, "client",
+                        &state);
+  Ticket ticket(connection, Requester(), /*must_be_fresh=*/false, clock);
+  std::list<Slot> calls;
+  const auto call = [&] { calls.emplace_back(&ticket, Resource{.metadata_of = 1}, 0); };
+  call();
+  scheduler.Tick(clock.MonotonicNs() + Scheduler::kOverdueNs - 1);
+  CHECK(posted.empty());
+  scheduler.Tick(clock.MonotonicNs() + Scheduler::kOverdueNs);
+  call();  // its file system is stalled
+  run_posted();
+  CHECK(parked == 2);
+  call();  // it ends before its connection hears that it is late
+  calls.clear();
+  run_posted();
+  CHECK(parked == 0);
 }
 
 TEST_CASE("refusals that are held go out when a request is served, or the connection ends") {
