@@ -68,8 +68,7 @@ class CachingBlobClient final : public BlobClient {
     client_->SetMapRefresher(std::move(refresher));
   }
 
-  // What was just written is not put in: a client that wrote it has it, and whoever reads it is
-  // served from the data nodes' page caches once.
+  // What was just written is not put in: a client that wrote it has it.
   void Write(BufferList bytes, BlobTarget target,
              absl::AnyInvocable<void(absl::StatusOr<WrittenBlob>)> done) override {
     client_->Write(std::move(bytes), std::move(target), std::move(done));

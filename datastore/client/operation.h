@@ -27,10 +27,10 @@ class Operation : public std::enable_shared_from_this<Operation> {
   virtual void Wake() = 0;
 };
 
-// Blobs being written hold their bytes and their parity. Enough for 256 writes of the largest size
-// under way at once; beyond it they wait for each other, and beyond twice it they are refused.
-inline constexpr uint64_t kMaxWriteBytes = 256u << 20;
-inline constexpr uint64_t kMaxWaitingWriteBytes = 256u << 20;
+// Blobs being written hold their bytes and their parity. Enough for 128 writes of the largest size
+// under way at once; beyond it they wait for each other, and beyond 512 in all they are refused.
+inline constexpr uint64_t kMaxWriteBytes = 128u << 20;
+inline constexpr uint64_t kMaxWaitingWriteBytes = 384u << 20;
 
 // Reads under way, by what they are to return. Those that wait hold no bytes yet, only themselves:
 // each counts as at least kMinReadBytes, so that there are 65,536 of them at most.

@@ -1,5 +1,6 @@
 #include "datastore/node/commit_batch.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace openefs::datastore {
@@ -104,6 +105,7 @@ Location CommitBatch::AppendPut(const FragmentId& id, const BlockCrcs& crcs,
   record.id = id;
   record.length = static_cast<uint32_t>(TotalBytes(bytes));
   record.crcs = crcs;
+  shortest_fragment_ = std::min(shortest_fragment_.value_or(UINT32_MAX), record.length);
   const std::string& header = headers_.emplace_back(EncodeRecord(record, seed_));
   Push(header.data(), header.size());
   for (const Buffer& piece : bytes) Push(piece.data(), piece.size());

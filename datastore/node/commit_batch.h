@@ -28,6 +28,8 @@ class CommitBatch {
 
   std::vector<iovec> TakePieces() { return std::move(pieces_); }
   uint64_t bytes() const { return tail_ - begin_; }
+  // Whether it has fragments, and only large ones: it is then written past the page cache.
+  bool IsBulk() const { return shortest_fragment_.value_or(0) >= kDirectBytes; }
 
   // Once the records are durable: changes the index and the totals of the segments.
   absl::Status Apply();
@@ -52,6 +54,7 @@ class CommitBatch {
   const uint32_t seed_;
   const bool disk_full_;
   uint64_t tail_;
+  std::optional<uint32_t> shortest_fragment_;
   std::deque<std::string> headers_;  // a deque: pieces_ points into its strings
   std::vector<iovec> pieces_;
   StoreChanges changes_;

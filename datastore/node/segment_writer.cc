@@ -140,7 +140,8 @@ void SegmentWriter::Commit(std::vector<Item>& items) {
       item.result = batch.Add(item.work);
       if (absl::IsInternal(item.result)) status = Fail(item.result);
     }
-    if (status.ok() && batch.bytes() > 0) status = Append(batch.TakePieces(), batch.bytes());
+    if (status.ok() && batch.bytes() > 0)
+      status = Append(batch.TakePieces(), batch.bytes(), batch.IsBulk());
     if (status.ok()) {
       status = batch.Apply();
       if (!status.ok()) status = Fail(status);
@@ -186,6 +187,7 @@ absl::Status SegmentWriter::Roll() {
   if (!status.ok()) return Fail(status);
   segments_->Set(id, {});
   active_ = *std::move(file);
+  appender_.Reset();
   active_id_ = id;
   tail_ = 0;
   allocated_ = 0;
@@ -194,10 +196,10 @@ absl::Status SegmentWriter::Roll() {
   return status.ok() ? status : Fail(status);
 }
 
-absl::Status SegmentWriter::Append(std::vector<iovec> pieces, uint64_t bytes) {
+absl::Status SegmentWriter::Append(std::vector<iovec> pieces, uint64_t bytes, bool is_direct) {
   Preallocate(tail_ + bytes);
   const int64_t started_ns = SystemClock::Get()->MonotonicNs();
-  absl::Status status = active_->WriteAt(tail_, std::move(pieces));
+  absl::Status status = appender_.Append(*active_, tail_, std::move(pieces), is_direct);
   if (absl::IsResourceExhausted(status)) {
     // Nothing of it was acknowledged: put the log back to where it was and go on.
     const absl::Status cut = active_->Truncate(tail_);

@@ -23,6 +23,7 @@
 #include "datastore/node/index.h"
 #include "datastore/node/node_metrics.h"
 #include "datastore/node/recovery.h"
+#include "datastore/node/segment_appender.h"
 #include "datastore/node/segment_files.h"
 #include "datastore/node/segment_set.h"
 
@@ -120,7 +121,7 @@ class SegmentWriter {
   absl::Status MakeRoom(uint64_t bytes);
   absl::Status Roll();
   void Preallocate(uint64_t end);
-  absl::Status Append(std::vector<iovec> pieces, uint64_t bytes);
+  absl::Status Append(std::vector<iovec> pieces, uint64_t bytes, bool is_direct);
   void TellSpace(const DiskReserve& reserve, const std::string& directory,
                  uint64_t free_bytes) const;
   absl::Status Fail(const absl::Status& why);
@@ -137,6 +138,7 @@ class SegmentWriter {
   std::shared_ptr<File> active_;
   uint64_t tail_;
   uint64_t allocated_;  // size of the active file
+  SegmentAppender appender_;
 
   DiskReserve reserve_{options_.reserve_bytes};
   DiskReserve index_reserve_{options_.reserve_bytes};

@@ -32,10 +32,10 @@ inline std::string JoinPieces(const BufferList& list) {
 // MemoryFileSystem.
 class TestDirectory {
  public:
-  TestDirectory() {
-    const bool memory = ::access("/dev/shm", W_OK) == 0;
-    const std::filesystem::path parent =
-        memory ? "/dev/shm" : std::filesystem::temp_directory_path();
+  TestDirectory()
+      : TestDirectory(::access("/dev/shm", W_OK) == 0 ? "/dev/shm"
+                                                      : std::filesystem::temp_directory_path()) {}
+  explicit TestDirectory(const std::filesystem::path& parent) {
     std::string path = (parent / "openefs-XXXXXX").string();
     REQUIRE(::mkdtemp(path.data()) != nullptr);
     path_ = path;
