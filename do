@@ -38,7 +38,7 @@ usage() {
 ./do test [OPTION...]  build, then unit tests, simulators, API clients and real Linux clients; options go to ctest
 ./do release-check     check this commit before its release, in under three hours; it resumes. See its --help
 ./do test-long [PART]  the long tests, which take more than a day: benches, upgrade, defaults, hosts, simulators,
-                       damage, promises, runbooks, fsck, packing, guests, quotas, partition, s3, ageing, asan, tsan, fuzz,
+                       damage, promises, runbooks, fsck, packing, guests, quotas, memory, partition, s3, ageing, asan, tsan, fuzz,
                        lab, kubernetes, packages, debian13, rocksdb, arm64
 ./do test-long --minutes N
                        the parts that have waited longest, as many as fit into N minutes; --list shows their order
@@ -150,7 +150,7 @@ thread_sanitizer() {  # [CTEST_ARGUMENT...]
   run_tests tsan tsan -C long -L '^(unit|tsan)$' -R "^($(printf '%s|' "${folders[@]}")tsan):" "$@"
 }
 
-long_parts=(benches upgrade defaults hosts simulators damage promises runbooks fsck packing guests quotas partition s3 ageing asan tsan fuzz lab
+long_parts=(benches upgrade defaults hosts simulators damage promises runbooks fsck packing guests quotas memory partition s3 ageing asan tsan fuzz lab
   kubernetes packages debian13 rocksdb arm64)
 
 long_part() {  # PART [CTEST_ARGUMENT...]

@@ -275,6 +275,7 @@ if(NOT OPENEFS_SANITIZE)
   openefs_cli_test(plain_http_test 600)
   openefs_cli_test(procedures_test 600)
   openefs_cli_test(quotas_test 600)
+  long_test("memory: each role in a cgroup" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/memory/bounds_test.py $<TARGET_FILE:openefs> -v)
   long_test("quotas: 64 writers" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/cli/quota_soak_test.py $<TARGET_FILE:openefs> -v)
   openefs_cli_test(replicas_test 900)

@@ -67,6 +67,7 @@ LONG_RUN = [
     long_part("packing", 2),
     *divided("guests", "", 180, cluster=(190, "guests: cluster$"), cluster42=(230, "guests: cluster, NFSv4.2$")),
     long_part("quotas", 2),
+    long_part("memory", 10),
     long_part("partition", 2),
     long_part("s3", 20),
     Part("ageing", 45, "./do test-long ageing --seed {seed}"),

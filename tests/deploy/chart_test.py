@@ -145,6 +145,18 @@ class ChartTest(unittest.TestCase):
             done = subprocess.run([HELM, "template", "shop", parent, "--set", "storage.enabled=true,storage.nodesArePermanent=true"], capture_output=True, text=True)
         self.assertIn("name: shop-openefs-0", done.stdout, done.stderr)
 
+    def test_memory_settings_agree_with_the_manual(self):
+        manual = runpy.run_path(str(ROOT / "tests/memory/bounds.py"))
+        stated, to_bytes = manual["stated"], manual["to_bytes"]
+        resources = yaml.safe_load((CHART / "values.yaml").read_text())["resources"]
+        lab = dict(re.findall(r"^(\w+)_MEMORY=(\w+)", (ROOT / "deploy/.env").read_text(), re.M))
+        for role, bound in stated("Bound").items():
+            self.assertEqual(to_bytes(resources[role]["requests"]["memory"]), stated("Busy")[role], role)
+            self.assertNotIn("limits", resources[role])
+            self.assertGreaterEqual(to_bytes(lab[role.upper()]), bound, role)
+            unit, = (ROOT / "deploy/systemd").glob(f"openefs-{role}*.service")
+            self.assertNotRegex(unit.read_text(), r"(?m)^Memory(Max|High)=")
+
     def test_only_gke_gets_a_quota_for_the_priority_classes(self):
         self.assertIn("kind: ResourceQuota", helm("template", "--kube-version=v1.33.1-gke.100", "openefs", values={}).stdout)
         self.assertNotIn("ResourceQuota", self.default.kinds)

@@ -64,9 +64,9 @@ def mode_attribute(mode):
     return u32(2, 0, 2) + opaque(u32(mode))
 
 
-def channel(io_bytes):
-    """The attributes of a session's channel with one slot."""
-    return u32(0, 2 * io_bytes, 2 * io_bytes, 4096, 16, 1, 0)
+def channel(io_bytes, operations=16, slots=1):
+    """The attributes of a session's channel."""
+    return u32(0, 2 * io_bytes, 2 * io_bytes, 4096, operations, slots, 0)
 
 
 def connect_privileged(server, timeout_s, source=""):
@@ -112,6 +112,7 @@ class Session:
     minor_version = 1
     session_flags = 0
     io_bytes = IO_BYTES
+    max_operations, slots = 16, 1  # `request` uses only the first slot
     credentials = AS_ROOT
     privileged = True  # its source port
     source, timeout_s = "", 60
@@ -152,7 +153,7 @@ class Session:
 
     def create_session(self):
         self.client = self.must(u32(42) + bytes(8) + text(uuid.uuid4().hex) + u32(0, 0, 0))[8:20]  # id and sequence
-        channels = 2 * channel(self.io_bytes)
+        channels = 2 * channel(self.io_bytes, self.max_operations, self.slots)
         self.session = self.must(u32(43) + self.client + u32(self.session_flags) + channels + u32(1, 1, 0))[8:24]
         self.sequence, self.owner = 0, self.client[:8] + text("owner")
         self.complete_reclaim()
@@ -172,13 +173,17 @@ class Session:
             raise ConnectionResetError("the server closed the connection")
         return data
 
+    def next_call(self, *operations):
+        """The record of a COMPOUND with a new xid."""
+        self.xid += 1
+        header = u32(self.xid, 0, 2, 100003, 4, 1) + self.credentials
+        return header + opaque(b"") + u32(self.minor_version, len(operations)) + b"".join(operations)
+
     def compound(self, *operations):
         """The status, and what stands behind the number of results."""
         if not self.connection:
             self.connect()
-        self.xid += 1
-        header = u32(self.xid, 0, 2, 100003, 4, 1) + self.credentials
-        self.send_record(header + opaque(b"") + u32(self.minor_version, len(operations)) + b"".join(operations))
+        self.send_record(self.next_call(*operations))
         reply = self.receive_record()
         assert reply[:24] == u32(self.xid, 1, 0, 0, 0, 0), f"RPC reply {reply[:24].hex()}"
         is_mount_refused = reply[36:44] == u32(42, ACCESS)

@@ -9,7 +9,7 @@ import sidecars
 APPS = "/api/v1/namespaces/default"
 BUSYBOX = "localhost/busybox:test"
 # The emulated processor is always busy. With the default requests, the storage pod would starve the chart's jobs.
-SHARES = {role: {"requests": {"cpu": "10m"}} for role in ("metadata", "datanode", "frontend", "control")}
+SHARES = {role: {"requests": {"cpu": "10m", "memory": "64Mi"}} for role in ("metadata", "datanode", "frontend", "control")}
 # It appends to an open file, logs each number once it is durable, and exits at the first error.
 WRITER = """
 exec 3>>/data/numbers

@@ -408,6 +408,24 @@ TEST_CASE("snapshots that are not wanted") {
   CHECK(raft.log().last_index() == 5);
 }
 
+TEST_CASE("a follower at its memory limit waits for its state machine, but never for a commit") {
+  Raft raft = MakeRaft(2, Voters({1, 2, 3}));
+  raft.SetMemoryLimits(0, 1'000);
+  const auto append = [&](uint64_t index, uint64_t commit) {
+    M m = Append(1, 2, 1, index - 1, index == 1 ? 0 : 1);
+    AddEntry(m, index, 1, std::string(2'000, 'x'));
+    m.set_commit(commit);
+    raft.Step(m);
+    return raft.log().last_index();
+  };
+  CHECK(append(1, 0) == 1);
+  CHECK(append(2, 2) == 2);
+  CHECK(append(3, 2) == 2);
+  Drain(raft);
+  CHECK(raft.log().cached_bytes() == 0);
+  CHECK(append(3, 2) == 3);
+}
+
 TEST_CASE("what is under way to a learner has limits of its own") {
   RaftOptions options;
   options.cache_bytes = SIZE_MAX;

@@ -85,12 +85,13 @@ config:
   frontend: {}
   control: {}
 
-# Caches shrink to fit a memory limit.
+# Each role requests what it keeps when busy. docs/operators/sizing.md gives the bounds that a limit should allow: 512Mi for
+# a data node, and 2Gi for each other role. Caches shrink under a lower limit.
 resources:
-  metadata: {requests: {cpu: 100m, memory: 256Mi}}
-  datanode: {requests: {cpu: 50m, memory: 64Mi}}
-  frontend: {requests: {cpu: 100m, memory: 128Mi}}
-  control: {requests: {cpu: 50m, memory: 64Mi}}
+  metadata: {requests: {cpu: 100m, memory: 768Mi}}
+  datanode: {requests: {cpu: 50m, memory: 128Mi}}
+  frontend: {requests: {cpu: 100m, memory: 512Mi}}
+  control: {requests: {cpu: 50m, memory: 128Mi}}
   agent: {requests: {cpu: 50m, memory: 32Mi}}
 priorityClassName: system-cluster-critical
 tolerations: []

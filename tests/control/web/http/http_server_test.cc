@@ -13,6 +13,7 @@
 #include <thread>
 #include <vector>
 
+#include "common/metrics/metrics.h"
 #include "common/random.h"
 #include "tests/common/notification.h"
 #include "tests/common/wait.h"
@@ -39,8 +40,9 @@ struct TestServer {
 
   HttpResponse Handle(const HttpRequest& request) {
     ++handled;
-    if (request.target == "/wait") release.Wait();
+    if (request.target.starts_with("/wait")) release.Wait();
     if (request.target == "/throw") throw std::bad_alloc();
+    if (request.target == "/wait-large") return {200, {}, std::string(size_t{16} << 20, 'x')};
     if (request.target == "/nothing") return {204, {}, "not to be sent"};
     if (request.target == "/split") return {200, {{"X-Text", "a\r\nX-Other: b"}}, ""};
     return {200, {}, request.method + " " + request.target + " " + request.body};
@@ -259,6 +261,23 @@ TEST_CASE("memory is bounded over all requests", "[http]") {
   CHECK(senders.front().ClosedWithin(5'000));
   RawClient quick = test.Connect();
   CHECK(Ask(quick, Get("/")).status == 200);
+}
+
+TEST_CASE("answers that nobody takes are bounded too", "[http]") {
+  HttpLimits limits;
+  limits.max_held_bytes = size_t{20} << 20;
+  limits.send_ms = 600'000;
+  TestServer test(limits);
+  std::vector<RawClient> deaf;
+  for (int i = 0; i < 4; ++i) {
+    deaf.push_back(test.Connect());
+    deaf.back().Send(Get("/wait-large"));
+  }
+  Await([&] { return test.handled == 4; });
+  const metrics::Counter& cut_off = metrics::GetCounter("openefs_api_cut_off_total", "");
+  const uint64_t before = cut_off.Value();
+  test.release.Notify();
+  Await([&] { return cut_off.Value() == before + 2; });
 }
 
 TEST_CASE("only so many requests wait for a thread", "[http]") {
