@@ -176,6 +176,8 @@ long_test("s3: cold data in radosgw" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
   ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_test.py $<TARGET_FILE:openefs> OnRadosgw)
 long_test("s3: wrong servers in place of SeaweedFS" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
   ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/wrong_server_test.py $<TARGET_FILE:openefs> SwapsOnSeaweedFs)
+long_test("s3: a distant new bucket, backup store and peer" ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
+  ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/distant_test.py $<TARGET_FILE:openefs> Elsewhere)
 long_test("s3: a large import on one host" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_import_test.py $<TARGET_FILE:openefs> OneHost)
 long_test("s3: a large import on three hosts" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_import_test.py $<TARGET_FILE:openefs> ThreeHosts)
 long_test("upgrade: rolling from 0.3.0" ${CMAKE_CURRENT_SOURCE_DIR}/releases/rolling_upgrade $<TARGET_FILE:openefs>)
@@ -212,6 +214,8 @@ if(NOT OPENEFS_SANITIZE)
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/bucket_test.py $<TARGET_FILE:openefs> -v OnSeaweedFs)
   system_test("cli: wrong S3 servers" ${waiting_slots} 600 ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/wrong_server_test.py $<TARGET_FILE:openefs> -v SwapsInMemory Archives OlderCopies)
+  system_test("cli: a distant bucket" ${waiting_slots} 600 ${CMAKE_CURRENT_SOURCE_DIR}/harness/scaled
+    ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/distant_test.py $<TARGET_FILE:openefs> Bucket)
   system_test("cli: S3 region" ${waiting_slots} 600
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_region_test.py $<TARGET_FILE:openefs> -v)
   set(damage ${CMAKE_CURRENT_SOURCE_DIR}/damage)

@@ -206,6 +206,29 @@ TEST_CASE("bucket: an expiry rule stays known while the rules cannot be read") {
   CHECK(known_after("").empty());
 }
 
+TEST_CASE("bucket: sixteen objects are deleted at once") {
+  BucketHistory history;
+  const uint64_t now_ms = ClusterTimeMs(history.main.site->client).value();
+  for (uint64_t number = 1; number <= 40; ++number)
+    REQUIRE(history.main.Open().Put(BlobId::Make(kBucketGroups[0], now_ms, number), "orphan").ok());
+  Mutex mu;
+  CondVar changed;
+  int running = 0;
+  int most = 0;
+  bool is_patient = true;
+  history.bucket.before_delete = [&](const std::string& name) {
+    if (!BlobOfObject(name).has_value()) return;
+    MutexLock lock(mu);
+    most = std::max(most, ++running);
+    changed.SignalAll();
+    while (most < 16 && is_patient) is_patient = changed.WaitForMs(mu, 20'000);
+    --running;
+  };
+  history.PassHours(kWeekHours + 3 * 24);
+  CHECK(most == 16);
+  CHECK(history.bucket.CountData() == kColdFiles);
+}
+
 TEST_CASE("bucket: garbage and orphans are deleted after a week of rounds, and not before") {
   BucketHistory history;
   history.main.Replace(0);

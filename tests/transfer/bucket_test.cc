@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/cold_bucket.h"
+#include "control/file_systems/transfer/change_writer.h"
 #include "tests/common/seeds.h"
 #include "tests/transfer/tended_volume.h"
 
@@ -141,6 +142,68 @@ TEST_CASE("bucket: a stream arrives in wide objects, and its small files on disk
   CHECK(fs.bucket.data_puts == (is_short ? 3 : 2));
   RequireSame(copy.Dump(), fs.volume.Dump());
   fs.world.RequireClean();
+}
+
+// A world for several threads. Writes wait until four are under way, and one of these bytes fails.
+class GatheringWorld final : public metadata::MetadataClient, public openefs::testing::NoBlobs {
+ public:
+  GatheringWorld(World* world, std::string failing)
+      : world_(*world), failing_(std::move(failing)) {}
+
+  void Execute(std::unique_ptr<pb::SegmentRequest> request,
+               metadata::SegmentCallback done) override {
+    MutexLock lock(mu_);
+    world_.Execute(std::move(request), std::move(done));
+  }
+  void Write(BufferList bytes, datastore::BlobTarget target,
+             absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override {
+    MutexLock lock(mu_);
+    most_writes = std::max(most_writes, ++writes_);
+    changed_.SignalAll();
+    while (most_writes < 4 && changed_.WaitForMs(mu_, 10'000)) continue;
+    --writes_;
+    if (bytes.at(0).view() == failing_) return done(absl::UnavailableError("no answer"));
+    world_.blobs.Write(std::move(bytes), std::move(target), std::move(done));
+  }
+  uint64_t BucketWindowBytes() override { return 16 << 20; }
+
+  int most_writes = 0;
+
+ private:
+  World& world_;
+  const std::string failing_;
+  Mutex mu_;
+  CondVar changed_;
+  int writes_ = 0;
+};
+
+TEST_CASE("bucket: the batches of a stream upload at once, and are applied in their order") {
+  TendedVolume fs;
+  fs.UseBucket();
+  WriteMibs(fs, "/large", 0, 8);
+  const Stream stream = fs.volume.Send(0, fs.volume.Snapshot().number(), /*max_rows=*/1);
+  const auto first = std::ranges::find_if(stream, [](const auto& each) {
+    return !each.second.rows().empty() && !each.second.rows(0).data().empty();
+  });
+  const bool fails = GENERATE(false, true);
+  GatheringWorld world(&fs.world, fails ? first->second.rows(0).data() : "");
+  Volume copy(&fs.world, 1);
+  control::Transfer transfer = copy.Receive(0, /*replica=*/false);
+  control::TransferContext context{world, world, copy.context.signal, copy.fs, copy.context.home};
+  context.place_data = [](uint64_t) {
+    return control::DataPlacement{StorageClass::kInfrequentAccess, true, true};
+  };
+  control::ChangeWriter writer(&world, &copy.catalog,
+                               control::LastTransfer(copy.context).value().state().number());
+  for (const auto& [shard, batch] : stream) {
+    if (!writer.Add(context, shard, batch).ok()) break;
+  }
+  CHECK(writer.Finish() == (fails ? absl::UnavailableError("no answer") : absl::OkStatus()));
+  CHECK(writer.data_bytes() == (fails ? 0 : 8 << 20));
+  CHECK(world.most_writes == 4);
+  if (fails) RequireOk(WriteStream(transfer, stream));
+  RequireOk(transfer.Commit());
+  RequireSame(copy.Dump(), fs.volume.Dump());
 }
 
 // Every step of the jobs may be their last, and clients change files while they copy.

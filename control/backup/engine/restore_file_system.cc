@@ -1,6 +1,5 @@
 // A full restore replays the rows of a recovery point as one transfer into a new file system.
 #include <functional>
-#include <future>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,6 +9,7 @@
 #include "control/backup/engine/step.h"
 #include "control/backup/repository/read_queue.h"
 #include "control/backup/repository/tree_reader.h"
+#include "control/file_systems/transfer/change_writer.h"
 #include "control/file_systems/transfer/lost_files.h"
 #include "control/file_systems/transfer/transfer.h"
 
@@ -23,9 +23,12 @@ constexpr uint64_t kRestoreBatchBytes = uint64_t{16} << 20;
 // One step's rows, from the tree through the read queue to the transfer.
 class RowReplay {
  public:
-  RowReplay(const BackupEngineContext& context, const Transfer& transfer, TreeReader* tree,
+  RowReplay(const BackupEngineContext& context, SnapshotCatalog* catalog, TreeReader* tree,
             pb::RestoreCheckpoint* checkpoint)
-      : context_(context), transfer_(transfer), tree_(*tree), checkpoint_(*checkpoint) {}
+      : context_(context),
+        tree_(*tree),
+        checkpoint_(*checkpoint),
+        writer_(&context.job.blobs, catalog, position_.transfer()) {}
 
   absl::Status Run() {
     const StepBudget budget(context_, *checkpoint_.mutable_progress());
@@ -45,7 +48,7 @@ class RowReplay {
     } while (shard < ShardCount(context_.fs_id) && !budget.IsSpent());
     OPENEFS_RETURN_IF_ERROR(reads_.Drain());
     if (!batch_.rows().empty()) OPENEFS_RETURN_IF_ERROR(Send(/*last=*/false));
-    return writing_.get();
+    return writer_.Finish();
   }
 
  private:
@@ -75,21 +78,17 @@ class RowReplay {
     batch_.set_last(last);
     position_.set_cursor(last ? "" : batch_.next());
     if (last) position_.set_shard(shard + 1);
-    if (writing_.valid()) OPENEFS_RETURN_IF_ERROR(writing_.get());
-    writing_ = std::async(std::launch::async, &Transfer::Write, &transfer_, shard,
-                          std::exchange(batch_, {}));
     batch_bytes_ = 0;
-    return absl::OkStatus();
+    return writer_.Add(TransferContextOf(context_), shard, std::exchange(batch_, {}));
   }
 
   const BackupEngineContext& context_;
-  const Transfer& transfer_;
   TreeReader& tree_;
   pb::RestoreCheckpoint& checkpoint_;
   pb::RestorePosition& position_ = *checkpoint_.mutable_position();  // of the rows that were sent
   pb::ChangeBatch batch_;
   uint64_t batch_bytes_ = 0;
-  std::future<absl::Status> writing_;
+  ChangeWriter writer_;
   ReadQueue reads_{&tree_.packs()};
 };
 
@@ -138,7 +137,7 @@ absl::Status RestoreFileSystemStep(const BackupEngineContext& context, const Res
     if (!prepared.ok() || !*prepared) return prepared.status();
   }
   TreeReader tree(context.repository, task.point.file_system, manifest.root());
-  const absl::Status replayed = RowReplay(context, transfer, &tree, &checkpoint).Run();
+  const absl::Status replayed = RowReplay(context, &catalog, &tree, &checkpoint).Run();
   OPENEFS_RETURN_IF_ERROR(RecordDamageOfRestore(context, task, tree.packs()));
   if (absl::IsDataLoss(replayed)) {
     return absl::DataLossError(absl::StrCat(

@@ -29,6 +29,7 @@ class ReadOnlyStore final : public ObjectStore {
   absl::Status ListWithSizes(const std::string& prefix, SizeVisitor visit) override {
     return store_->ListWithSizes(prefix, visit);
   }
+  uint64_t WindowBytes(Direction direction) override { return store_->WindowBytes(direction); }
 
  private:
   static absl::Status Refuse() {

@@ -37,6 +37,11 @@ class PackReader {
   absl::Status Prefetch(const std::vector<const pb::ChunkRef*>& chunks);
   bool IsCached(const pb::ChunkRef& chunk) const;
 
+  // How many bytes should be read at once.
+  uint64_t WindowBytes() const {
+    return repository_.store().WindowBytes(ObjectStore::Direction::kDownload);
+  }
+
   // The ids of the packs in which Read or ReadData has met damage.
   std::set<std::string> damaged_packs() const;
 

@@ -7,8 +7,8 @@ namespace {
 
 // Large enough to amortize a request, small enough to retry or rewrite cheaply.
 constexpr size_t kTargetPackBytes = size_t{16} << 20;
-// One connection to S3 is slower than one compressing thread.
-constexpr size_t kMaxUploads = 4;
+// A smaller pack counts as this large, which bounds the threads.
+constexpr size_t kLeastUploadBytes = size_t{4} << 20;
 
 }  // namespace
 
@@ -21,33 +21,29 @@ absl::StatusOr<pb::ChunkRef> PackWriter::Add(std::string_view plaintext) {
   chunks_.push_back(pack_->SealChunk(chunk.ordinal(), plaintext));
   chunk.set_length(chunks_.back().size());
   pack_bytes_ += chunk.length();
-  if (pack_bytes_ >= kTargetPackBytes || chunks_.size() == kMaxPackChunks) {
-    OPENEFS_RETURN_IF_ERROR(WaitForUploads(kMaxUploads - 1));
-    StartUpload();
-  }
+  if (pack_bytes_ >= kTargetPackBytes || chunks_.size() == kMaxPackChunks)
+    OPENEFS_RETURN_IF_ERROR(StartUpload());
   return chunk;
 }
 
 absl::Status PackWriter::Flush() {
-  StartUpload();
-  return WaitForUploads(0);
+  absl::Status status = StartUpload();
+  while (!uploads_.empty()) status.Update(uploads_.TakeOldest());
+  return status;
 }
 
-void PackWriter::StartUpload() {
-  if (!pack_.has_value()) return;
+absl::Status PackWriter::StartUpload() {
+  if (!pack_.has_value()) return absl::OkStatus();
   auto upload = [this, name = pack_->name(), chunks = std::exchange(chunks_, {})]() mutable {
     std::string bytes = EncodePack(std::exchange(chunks, {}));
     return repository_.store().Put(name, std::move(bytes));
   };
-  uploads_.push_back(std::async(std::launch::async, std::move(upload)));
-  stored_bytes_ += std::exchange(pack_bytes_, 0);
+  const size_t bytes = std::exchange(pack_bytes_, 0);
+  stored_bytes_ += bytes;
   pack_.reset();
-}
-
-absl::Status PackWriter::WaitForUploads(size_t remaining) {
-  absl::Status status;
-  for (; uploads_.size() > remaining; uploads_.pop_front()) status.Update(uploads_.front().get());
-  return status;
+  while (!uploads_.TryStart(std::max(bytes, kLeastUploadBytes), upload))
+    OPENEFS_RETURN_IF_ERROR(uploads_.TakeOldest());
+  return absl::OkStatus();
 }
 
 }  // namespace openefs::control

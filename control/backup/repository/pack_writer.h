@@ -3,8 +3,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
-#include <future>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,6 +10,7 @@
 #include <vector>
 
 #include "control/backup/repository/pack.h"
+#include "control/core/pipeline/pipeline.h"
 
 namespace openefs::control {
 
@@ -27,15 +26,13 @@ class PackWriter {
   absl::StatusOr<pb::ChunkRef> Add(std::string_view plaintext);
 
   // Ends the current pack, if there is one.
-  void StartUpload();
+  absl::Status StartUpload();
   // Returns when all chunks are durable and readable.
   absl::Status Flush();
 
   uint64_t stored_bytes() const { return stored_bytes_; }
 
  private:
-  absl::Status WaitForUploads(size_t remaining);
-
   const Repository repository_;
   const std::string file_system_;
   uint32_t generation_ = 0;
@@ -43,7 +40,9 @@ class PackWriter {
   std::vector<std::string> chunks_;
   size_t pack_bytes_ = 0;
   uint64_t stored_bytes_ = 0;
-  std::deque<std::future<absl::Status>> uploads_;  // last: its destructor waits for them
+  // Last: its destructor waits for the uploads.
+  Pipeline<absl::Status> uploads_{
+      [this] { return repository_.store().WindowBytes(ObjectStore::Direction::kUpload); }};
 };
 
 }  // namespace openefs::control

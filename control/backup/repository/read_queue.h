@@ -2,12 +2,11 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
-#include <future>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "control/backup/repository/pack_reader.h"
+#include "control/core/pipeline/pipeline.h"
 
 namespace openefs::control {
 
@@ -16,7 +15,7 @@ class ReadQueue {
  public:
   using Consumer = absl::AnyInvocable<absl::Status(const pb::TreeEntry&, ChunkData)>;
 
-  explicit ReadQueue(PackReader* packs) : packs_(*packs) {}
+  explicit ReadQueue(PackReader* packs);
 
   // Consumers run in their order, inside later calls of Add and Drain. An entry may lack data.
   absl::Status Add(pb::TreeEntry entry, Consumer consume);
@@ -27,15 +26,15 @@ class ReadQueue {
     std::vector<pb::TreeEntry> entries;
     std::vector<Consumer> consumers;
     uint64_t bytes = 0;
-    std::future<absl::StatusOr<std::vector<ChunkData>>> data;  // last: its thread uses `entries`
+    absl::StatusOr<std::vector<ChunkData>> data;
   };
 
-  void StartReading();
+  absl::Status StartReading();
   absl::Status ConsumeOldest();
 
   PackReader& packs_;
   Batch filling_;
-  std::deque<Batch> reading_;
+  Pipeline<Batch> reading_;
 };
 
 }  // namespace openefs::control

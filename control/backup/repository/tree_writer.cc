@@ -64,7 +64,7 @@ absl::Status TreeWriter::Append(Change change) {
 
 absl::StatusOr<pb::TreeEntry> TreeWriter::Commit(const pb::TreeEntry& old_root,
                                                  RowObserver observer) {
-  data_.StartUpload();
+  OPENEFS_RETURN_IF_ERROR(data_.StartUpload());
   RaiseGeneration(GenerationOfPack(old_root.chunk().pack()));
   observer_ = std::move(observer);
   OPENEFS_ASSIGN_OR_RETURN(pb::TreeEntry root, Apply(old_root, changes_));

@@ -23,6 +23,7 @@ class MarkedStore final : public ObjectStore {
     return store_->Create(name, bytes);
   }
   absl::Status Delete(const std::string& name) override { return store_->Delete(name); }
+  uint64_t WindowBytes(Direction direction) override { return store_->WindowBytes(direction); }
   absl::Status RemoveAbandonedUploads() override { return store_->RemoveAbandonedUploads(); }
   absl::StatusOr<std::string> DescribeExpiry(const std::string& prefix) override {
     return store_->DescribeExpiry(prefix);

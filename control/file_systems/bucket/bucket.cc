@@ -88,8 +88,12 @@ absl::Status Bucket::CheckIdentity() const {
 }
 
 absl::Status Bucket::Put(BlobId id, std::string_view blob) const {
+  return PutSealed(id, SealObject(key_, id, blob));
+}
+
+absl::Status Bucket::PutSealed(BlobId id, std::string object) const {
   ObjectStore& store = id.storage_class() == StorageClass::kArchive ? *archive_store_ : *ia_store_;
-  return store.Put(ObjectName(id), SealObject(key_, id, blob));
+  return store.Put(ObjectName(id), std::move(object));
 }
 
 absl::StatusOr<std::string> Bucket::Read(BlobId id, uint32_t blob_length, uint32_t offset,

@@ -49,6 +49,8 @@ class Bucket {
 
   // Any server may have taken the object. Whoever gives up another copy needs UploadProver too.
   absl::Status Put(BlobId id, std::string_view blob) const;
+  // The same for the result of SealObject.
+  absl::Status PutSealed(BlobId id, std::string object) const;
 
   // DATA_LOSS: the object is missing or changed, and CheckIdentity has passed since. An emptied or
   // replaced bucket is UNAVAILABLE, as it may only be the wrong server. An object that IsArchived

@@ -28,8 +28,11 @@ constexpr int kReadThreads = 32;
 constexpr size_t kMaxQueuedReads = 1'024;
 // A read that has not begun by then is refused, which frees its NFS client's slot.
 constexpr int64_t kMaxReadWaitMs = 4'000;
-// Each holds three copies of its blob. Jobs bound what they have in flight.
-constexpr int kWriteThreads = 8;
+// Each holds three copies of its blob for a moment. An upload holds one.
+constexpr int kSealThreads = 4;
+// One more than the link takes, as one of them may be proving the others' uploads.
+constexpr int kUploadThreads = kMostLinkRequests + 1;
+// Jobs bound what they have in flight (control/core/pipeline/transfer_memory.h).
 constexpr size_t kMaxQueuedWrites = 4'096;
 constexpr size_t kSaltBytes = 16;
 
@@ -51,11 +54,12 @@ class BucketBlobClient final : public datastore::BlobClient {
   ~BucketBlobClient() override {
     link_.Stop();
     readers_.Stop();
-    writers_.Stop();
+    sealers_.Stop();
+    uploaders_.Stop();
   }
 
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap> map) override {
-    link_.SetMembership(map->bucket().membership());  // first: see Upload
+    link_.SetMembership(map->bucket().membership());  // first: see Seal
     {
       MutexLock lock(mu_);
       map_ = map;
@@ -77,6 +81,10 @@ class BucketBlobClient final : public datastore::BlobClient {
   void Read(BlobRange range, absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override;
 
   bool ReachesBucket(bool writes) override { return link_.Get(writes).ok(); }
+  uint64_t BucketWindowBytes() override {
+    const auto bucket = link_.Get(/*writes=*/false);
+    return bucket.ok() ? (*bucket)->store().WindowBytes(ObjectStore::Direction::kUpload) : 0;
+  }
 
   // Only the job sweep_bucket deletes objects.
   void Delete(std::vector<BlobId> ids, absl::AnyInvocable<void(absl::Status)> done) override {
@@ -96,10 +104,11 @@ class BucketBlobClient final : public datastore::BlobClient {
   // Its threads begin with its first job, so a cluster without a bucket has none.
   class LazyPool {
    public:
-    LazyPool(int threads, size_t max_queued) : threads_(threads), max_queued_(max_queued) {}
+    LazyPool(int threads, size_t max_queued, WorkerPool::Priority priority)
+        : threads_(threads), max_queued_(max_queued), priority_(priority) {}
 
     void Run(WorkerPool::Job job, const Requester& requester, uint64_t bytes) {
-      std::call_once(begun_, [this] { pool_.emplace(threads_, max_queued_); });
+      std::call_once(begun_, [this] { pool_.emplace(threads_, max_queued_, priority_); });
       if (!pool_.has_value() || !pool_->Submit(job, requester, bytes)) job(false);
     }
     void Stop() {
@@ -110,6 +119,7 @@ class BucketBlobClient final : public datastore::BlobClient {
    private:
     const int threads_;
     const size_t max_queued_;
+    const WorkerPool::Priority priority_;
     std::once_flag begun_;
     std::optional<WorkerPool> pool_;
   };
@@ -124,7 +134,16 @@ class BucketBlobClient final : public datastore::BlobClient {
     return map_;
   }
 
-  absl::StatusOr<WrittenBlob> Upload(BufferList bytes, const BlobTarget& target);
+  using WriteDone = absl::AnyInvocable<void(absl::StatusOr<WrittenBlob>)>;
+  struct SealedBlob {
+    std::shared_ptr<const Bucket> bucket;
+    WrittenBlob blob;
+    std::string object;
+  };
+
+  absl::StatusOr<SealedBlob> Seal(BufferList bytes, const BlobTarget& target);
+  void QueueUpload(SealedBlob sealed, const Requester& requester, WriteDone done);
+  void Upload(SealedBlob sealed, WriteDone done);
   absl::StatusOr<BufferList> Download(const BlobRange& range);
 
   // Constant.
@@ -138,8 +157,9 @@ class BucketBlobClient final : public datastore::BlobClient {
 
   BucketLink link_;
   UploadProver prover_;
-  LazyPool readers_{kReadThreads, kMaxQueuedReads};
-  LazyPool writers_{kWriteThreads, kMaxQueuedWrites};
+  LazyPool readers_{kReadThreads, kMaxQueuedReads, WorkerPool::Priority::kNormal};
+  LazyPool sealers_{kSealThreads, kMaxQueuedWrites, WorkerPool::Priority::kBulk};
+  LazyPool uploaders_{kUploadThreads, kMaxQueuedWrites, WorkerPool::Priority::kBulk};
   const std::unique_ptr<BlobClient> disks_;  // last: its callbacks may call this client
 };
 
@@ -148,11 +168,13 @@ void BucketBlobClient::Write(BufferList bytes, BlobTarget target,
   if (target.in_bucket) {
     const Requester requester = target.requester;
     const size_t length = TotalBytes(bytes);
-    auto upload = [this, bytes = std::move(bytes), target = std::move(target),
-                   done = std::move(done)](bool runs) mutable {
-      done(runs ? Upload(std::move(bytes), target) : Busy());
+    auto seal = [this, bytes = std::move(bytes), target = std::move(target),
+                 done = std::move(done)](bool runs) mutable {
+      absl::StatusOr<SealedBlob> sealed = runs ? Seal(std::move(bytes), target) : Busy();
+      if (!sealed.ok()) return done(sealed.status());
+      QueueUpload(*std::move(sealed), target.requester, std::move(done));
     };
-    return writers_.Run(std::move(upload), requester, length);
+    return sealers_.Run(std::move(seal), requester, length);
   }
   // The NFS probe has no file system, and shall report full disks as such.
   if (is_front_end_ && target.requester.file_system != 0 &&
@@ -166,7 +188,8 @@ void BucketBlobClient::Write(BufferList bytes, BlobTarget target,
   disks_->Write(std::move(bytes), std::move(target), std::move(done));
 }
 
-absl::StatusOr<WrittenBlob> BucketBlobClient::Upload(BufferList bytes, const BlobTarget& target) {
+absl::StatusOr<BucketBlobClient::SealedBlob> BucketBlobClient::Seal(BufferList bytes,
+                                                                    const BlobTarget& target) {
   const auto length = static_cast<uint32_t>(std::min<size_t>(TotalBytes(bytes), UINT32_MAX));
   const uint16_t group = MakePlacementGroupId(target.pool.storage_class, false, 0);
   if (length == 0 || length > kMostObjectBytes || !IsBucketGroup(group))
@@ -185,11 +208,33 @@ absl::StatusOr<WrittenBlob> BucketBlobClient::Upload(BufferList bytes, const Blo
   const BlobId id = BlobId::Make(group, TimeMs(), number,
                                  static_cast<uint8_t>(key == nullptr ? 0 : key->size() - 1));
   if (key != nullptr) blob = datastore::ApplyKey(key->back(), id, 0, {blob}).front();
-  absl::Status put = bucket->Put(id, blob.view());
-  if (put.ok()) put = prover_.Prove(*bucket, id, length);
-  link_.NoteWrite(put);
-  if (!put.ok()) return ForCallers(put, absl::StatusCode::kResourceExhausted);
-  return WrittenBlob{.id = id, .length = length, .membership = map->bucket().membership()};
+  return SealedBlob{bucket,
+                    {.id = id, .length = length, .membership = map->bucket().membership()},
+                    SealObject(bucket->key(), id, blob.view())};
+}
+
+void BucketBlobClient::QueueUpload(SealedBlob sealed, const Requester& requester, WriteDone done) {
+  const uint32_t length = sealed.blob.length;
+  auto upload = [this, sealed = std::move(sealed), done = std::move(done)](bool runs) mutable {
+    // Those that were queued before a failure respect the pause after it.
+    const absl::Status may_begin = runs ? link_.Get(/*writes=*/true).status() : Busy();
+    if (!may_begin.ok()) return done(may_begin);
+    Upload(std::move(sealed), std::move(done));
+  };
+  uploaders_.Run(std::move(upload), requester, length);
+}
+
+// Only one thread waits for a proof, so the others keep the link busy.
+void BucketBlobClient::Upload(SealedBlob sealed, WriteDone done) {
+  const WrittenBlob blob = sealed.blob;
+  auto end = [this, blob, done = std::move(done)](const absl::Status& status) mutable {
+    link_.NoteWrite(status);
+    if (!status.ok()) return done(ForCallers(status, absl::StatusCode::kResourceExhausted));
+    done(blob);
+  };
+  const absl::Status put = sealed.bucket->PutSealed(blob.id, std::move(sealed.object));
+  if (!put.ok()) return end(put);
+  if (prover_.Add({sealed.bucket, blob.id, blob.length, std::move(end)})) prover_.ProveAll();
 }
 
 void BucketBlobClient::Read(BlobRange range,

@@ -23,7 +23,8 @@ constexpr size_t kMaxProblemBytes = 500;
 
 // Callers repeat what has failed, so only quick failures are repeated here. An NFS client holds a
 // slot while it waits, and sends its request again after a minute.
-constexpr S3Patience kFrontEndPatience{.retry_ms = 500, .stall_s = 10, .request_ms = 40'000};
+constexpr S3Patience kFrontEndPatience{
+    .retry_ms = 500, .stall_s = 10, .request_ms = 40'000, .is_for_clients = true};
 constexpr S3Patience kControlPatience{.retry_ms = 2'000, .stall_s = 20};
 
 absl::Status AsBucketError(const absl::Status& status) {
@@ -60,6 +61,7 @@ absl::Status BucketLink::CheckIsCurrent(const Bucket& bucket) const {
 }
 
 void BucketLink::NoteRead(BlobId id, const absl::Status& status) {
+  if (IsLinkBusy(status)) return;  // it says nothing of the bucket
   MutexLock lock(mu_);
   if (IsArchived(status)) {  // its reader repeats the request until the object is restored
     if (seen_archived_.size() < kMostDamagedObjects && seen_archived_.insert(id).second)

@@ -95,6 +95,8 @@ class MeteredStore final : public ObjectStore {
     return store_->KeepsDeletedObjects(prefix);
   }
 
+  uint64_t WindowBytes(Direction direction) override { return store_->WindowBytes(direction); }
+
  private:
   absl::Status CountPut(absl::Status status, size_t bytes) {
     pb::BucketRequests put;

@@ -160,22 +160,27 @@ absl::Status MoveColdDataJob::MoveSome(JobContext& context, const pb::FileSystem
   list.set_place(drains ? pb::ListOldData::BUCKET : pb::ListOldData::COLD_DISKS);
   *list.mutable_share() = window_.Share(context);
   list.set_limit(static_cast<uint32_t>(list.share().max_bytes() / kMaxIoBytes));
-  list.set_after(pass_->after);
-  auto listed = Execute(context.metadata, shard.groups(0), operation, {.signal = context.signal});
-  if (metadata::RefusalOf(listed.status()) == pb::FS_GRACE)
-    return absl::UnavailableError("a restore or a sync is writing it");
-  OPENEFS_RETURN_IF_ERROR(listed.status());
-  pb::MergesResult& runs = *listed->mutable_merges();
   metadata::DataHome home;
-  if (runs.merges_size() > 1) {
-    OPENEFS_ASSIGN_OR_RETURN(home, home_of_(shard.fs_id()));
-    if (drains) OPENEFS_RETURN_IF_ERROR(PrepareDisks(context, runs, home.zone));
-    // It goes on from here, as no other file system would get further.
-    if (!context.blobs.ReachesBucket(/*writes=*/!drains))
-      return absl::AbortedError("the bucket cannot be used");
-  }
-  OPENEFS_ASSIGN_OR_RETURN(const OldDataStep step,
-                           RewriteOldData(context, shard.groups(0), std::move(runs), home));
+  const auto list_after = [&](const std::string& after) -> absl::StatusOr<pb::MergesResult> {
+    list.set_after(after);
+    auto listed = Execute(context.metadata, shard.groups(0), operation, {.signal = context.signal});
+    if (metadata::RefusalOf(listed.status()) == pb::FS_GRACE)
+      return absl::UnavailableError("a restore or a sync is writing it");
+    OPENEFS_RETURN_IF_ERROR(listed.status());
+    pb::MergesResult& runs = *listed->mutable_merges();
+    if (runs.merges_size() > 1) {
+      OPENEFS_ASSIGN_OR_RETURN(home, home_of_(shard.fs_id()));
+      if (drains) OPENEFS_RETURN_IF_ERROR(PrepareDisks(context, runs, home.zone));
+      // It goes on from here, as no other file system would get further.
+      if (!context.blobs.ReachesBucket(/*writes=*/!drains))
+        return absl::AbortedError("the bucket cannot be used");
+    }
+    return std::move(runs);
+  };
+  OPENEFS_ASSIGN_OR_RETURN(pb::MergesResult runs, list_after(pass_->after));
+  OPENEFS_ASSIGN_OR_RETURN(
+      const OldDataStep step,
+      RewriteOldData(context, shard.groups(0), std::move(runs), home, list_after));
   window_.Note(step.bytes, context.clock.MonotonicMs() - began_ms);
   pass_->after = step.after;
   pass_->found |= step.found;

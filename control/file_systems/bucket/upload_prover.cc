@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "control/file_systems/bucket/object_format.h"
 
@@ -18,34 +19,33 @@ absl::Status CheckListed(const ObjectStore::Page& page, BlobId id, uint32_t blob
 
 }  // namespace
 
-absl::Status UploadProver::Prove(const Bucket& bucket, BlobId id, uint32_t blob_length) {
-  Upload own{&bucket, id, blob_length};
-  {
-    MutexLock lock(mu_);
-    waiting_.push_back(&own);
-  }
-  MutexLock proving(proving_);
-  if (own.result.has_value()) return *own.result;
-  const std::vector<Upload*> uploads = TakeAllLike(own);
-  const std::string first = ObjectName(std::ranges::min(uploads, {}, &Upload::id)->id);
-  const absl::StatusOr<ObjectStore::Page> page = bucket.marks().List(
-      ClassPrefix(id), first.substr(0, first.size() - 1), ObjectStore::Proof::kNewMark);
-  for (Upload* upload : uploads) {
-    upload->result =
-        page.ok() ? CheckListed(*page, upload->id, upload->blob_length) : page.status();
-  }
-  return own.result.value_or(absl::InternalError("an upload was left out of its own proof"));
+bool UploadProver::Add(Upload upload) {
+  MutexLock lock(mu_);
+  waiting_.push_back(std::move(upload));
+  return !std::exchange(is_proving_, true);
 }
 
-std::vector<UploadProver::Upload*> UploadProver::TakeAllLike(const Upload& upload) {
+void UploadProver::ProveAll() {
+  for (std::vector<Upload> uploads = TakeSome(); !uploads.empty(); uploads = TakeSome()) {
+    const BlobId first = std::ranges::min_element(uploads, {}, &Upload::id)->id;
+    const std::string name = ObjectName(first);
+    const absl::StatusOr<ObjectStore::Page> page = uploads.front().bucket->marks().List(
+        ClassPrefix(first), name.substr(0, name.size() - 1), ObjectStore::Proof::kNewMark);
+    for (Upload& upload : uploads)
+      upload.done(page.ok() ? CheckListed(*page, upload.id, upload.blob_length) : page.status());
+  }
+}
+
+std::vector<UploadProver::Upload> UploadProver::TakeSome() {
   MutexLock lock(mu_);
-  std::vector<Upload*> taken;
-  std::erase_if(waiting_, [&](Upload* other) {
-    if (other->bucket != upload.bucket || other->id.storage_class() != upload.id.storage_class())
-      return false;
-    taken.push_back(other);
-    return true;
-  });
+  is_proving_ = !waiting_.empty();
+  std::vector<Upload> taken;
+  for (Upload& upload : std::exchange(waiting_, {})) {
+    const bool joins =
+        taken.empty() || (upload.bucket == taken.front().bucket &&
+                          upload.id.storage_class() == taken.front().id.storage_class());
+    (joins ? taken : waiting_).push_back(std::move(upload));
+  }
   return taken;
 }
 

@@ -3,33 +3,38 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
+#include <memory>
 #include <vector>
 
+#include "absl/functional/any_invocable.h"
 #include "common/mutex.h"
 #include "control/file_systems/bucket/bucket.h"
 
 namespace openefs::control {
 
+// Any thread.
 class UploadProver {
  public:
-  // Call it after Bucket::Put. UNAVAILABLE, besides the bucket's errors: another server may have
-  // taken the object. Blocks; any thread.
-  absl::Status Prove(const Bucket& bucket, BlobId id, uint32_t blob_length);
-
- private:
   struct Upload {
-    const Bucket* bucket;
+    std::shared_ptr<const Bucket> bucket;
     BlobId id;
-    uint32_t blob_length;
-    std::optional<absl::Status> result = {};  // guarded by proving_
+    uint32_t blob_length = 0;
+    // UNAVAILABLE, besides the bucket's errors: another server may have taken the object.
+    absl::AnyInvocable<void(absl::Status)> done;
   };
 
-  std::vector<Upload*> TakeAllLike(const Upload& upload);
+  // Call it after Bucket::Put. True: no thread is proving, so the caller must call ProveAll.
+  [[nodiscard]] bool Add(Upload upload);
+  // Blocks until no upload waits.
+  void ProveAll();
 
-  Mutex proving_;  // held during a proof, and taken before mu_
+ private:
+  // Those that can share the oldest one's proof.
+  std::vector<Upload> TakeSome();
+
   Mutex mu_;
-  std::vector<Upload*> waiting_ ABSL_GUARDED_BY(mu_);
+  std::vector<Upload> waiting_ ABSL_GUARDED_BY(mu_);
+  bool is_proving_ ABSL_GUARDED_BY(mu_) = false;
 };
 
 }  // namespace openefs::control

@@ -8,9 +8,11 @@
 #include <atomic>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
@@ -26,6 +28,7 @@
 #include "control/file_systems/lifecycle/rewrite_share.h"
 #include "control/file_systems/lifecycle/wide_blobs.h"
 #include "metadata/contract/merge_key.h"
+#include "metadata/contract/plan_bytes.h"
 #include "metadata/contract/rewrite_commit.h"
 
 namespace openefs::control {
@@ -37,12 +40,14 @@ constexpr int64_t kIntervalMs = 10'000;
 constexpr int64_t kActiveIntervalMs = 2'000;
 constexpr int64_t kActiveMs = 60'000;
 constexpr int64_t kMergeListPatienceMs = 5'000;
-// Each has up to RewriteWindow::kMostBytes in memory.
+// Each has up to RewriteWindow::kMostBytes in memory, and more only by a MemoryClaim.
 constexpr size_t kGroupsAtOnce = 4;
 // Sent with one list. A file whose scan is left out begins anew.
 constexpr int kMostScans = 64;
 // A list with so many runs is a backlog that other control nodes should share.
 constexpr size_t kRunsWorthSharing = 4;
+// While a group has other merges too, uploads keep them waiting only for about one window.
+constexpr int64_t kShortListingMs = 1'000;
 
 // Whether some of its data changes its class. Inline data is in Standard.
 bool IsMove(const pb::MergesResult::Merge& merge) {
@@ -66,15 +71,27 @@ class Pass {
   bool Advance(const pb::MergesResult& listed) {
     const bool is_end = listed.merges().empty();
     const std::string last = is_end ? "" : listed.merges().rbegin()->key();
-    scans.erase(scans.upper_bound(after()), is_end ? scans.end() : scans.upper_bound(last));
-    if (listed.has_scan()) scans[listed.scan().key()] = listed.scan();
-    if (std::exchange(is_detour_, false)) {
+    NoteScans(after(), listed);
+    was_detour_ = std::exchange(is_detour_, false);
+    if (was_detour_) {
       detour_after_ = is_end ? "" : metadata::BehindMergesOf(FileSystemOf(last));
       return true;
     }
     is_detour_ = !is_end && FileSystemOf(last) == FileSystemOf(after_);
     after_ = last;
     return !is_end;
+  }
+
+  // Moves on behind a list that continues the last one from `after`, and is not empty.
+  void Extend(const std::string& after, const pb::MergesResult& listed) {
+    NoteScans(after, listed);
+    const std::string& last = listed.merges().rbegin()->key();
+    if (was_detour_) {
+      detour_after_ = metadata::BehindMergesOf(FileSystemOf(last));
+      return;
+    }
+    is_detour_ = FileSystemOf(last) == FileSystemOf(after_);
+    after_ = last;
   }
 
   // At the queue's end. False: another pass would find nothing to do.
@@ -97,17 +114,36 @@ class Pass {
     return WholeFileSystem(metadata::FileSystemOfMerge(key).value_or(0));
   }
 
+  void NoteScans(const std::string& after, const pb::MergesResult& listed) {
+    scans.erase(scans.upper_bound(after), listed.merges().empty()
+                                              ? scans.end()
+                                              : scans.upper_bound(listed.merges().rbegin()->key()));
+    if (listed.has_scan()) scans[listed.scan().key()] = listed.scan();
+  }
+
   std::string after_;
   std::string detour_after_;
   bool is_detour_ = false;
+  bool was_detour_ = false;  // the last list
 };
 
 struct GroupWork {
   GroupId group = 0;
   Pass merges = {};
   Pass relocations = {};
-  bool merges_were_idle = false;  // for a whole pass, and have been since
+  bool merges_were_idle = false;     // for a whole pass, and have been since
+  bool has_merged_on_disks = false;  // since the last step that used the bucket
   RewriteWindow window = {};
+};
+
+// The lists of one step, which follow each other in a queue.
+struct MergeStep {
+  Pass& pass;
+  // Asks for a list that begins behind this key.
+  std::function<absl::StatusOr<pb::MergesResult>(const std::string& after)> list;
+  std::vector<pb::MergesResult::Merge> items = {};  // of all lists; plans are empty
+  std::optional<pb::MergeScan> scan = {};           // of the last list
+  bool has_tracks = false;
 };
 
 class MergeExtentsJob final : public QueuedJob {
@@ -134,8 +170,12 @@ class MergeExtentsJob final : public QueuedJob {
 
   // These run on the threads of the steps.
   absl::StatusOr<RoundEnd> MergeGroup(JobContext& context, GroupWork& work);
-  absl::StatusOr<RoundEnd> WorkOff(JobContext& context, GroupWork& work, pb::MergesResult* listed,
-                                   Pass& pass);
+  absl::StatusOr<RoundEnd> WorkOff(JobContext& context, GroupWork& work, MergeStep step,
+                                   pb::MergesResult listed);
+  absl::Status Prepare(JobContext& context, GroupId group, MergeStep& step,
+                       pb::MergesResult* listed);
+  std::vector<Rewrite> Take(const pb::ClusterMap& map, MergeStep& step, pb::MergesResult listed);
+  std::optional<std::vector<Rewrite>> ListMore(JobContext& context, GroupId group, MergeStep& step);
   bool MayRelocate(const JobContext& context, GroupId group);
   void EndAtFilledBlob(const pb::ClusterMap& map, pb::MergesResult* listed) const;
   std::vector<Rewrite> TakeRewrites(const pb::ClusterMap& map,
@@ -195,55 +235,112 @@ void MergeExtentsJob::Enqueue(GroupId group) {
 }
 
 absl::StatusOr<RoundEnd> MergeExtentsJob::MergeGroup(JobContext& context, GroupWork& work) {
-  const auto execute = [&](const pb::Operation& list) {
-    return Execute(context.metadata, work.group, list,
-                   {.signal = context.signal, .timeout_ms = kMergeListPatienceMs});
+  pb::WorkShare share = work.window.Share(context);
+  const auto execute = [&](const pb::Operation& list) -> absl::StatusOr<pb::MergesResult> {
+    OPENEFS_ASSIGN_OR_RETURN(
+        pb::OperationResult result,
+        Execute(context.metadata, work.group, list,
+                {.signal = context.signal, .timeout_ms = kMergeListPatienceMs}));
+    share.set_max_bytes(RewriteWindow::kLeastBytes);  // of the step's further lists
+    return std::move(*result.mutable_merges());
   };
-  pb::Operation list;
-  pb::ListMerges& merges = *list.mutable_list_merges();
-  merges.set_after(work.merges.after());
-  *merges.mutable_share() = work.window.Share(context);
-  for (auto scan = work.merges.scans.upper_bound(merges.after());
-       scan != work.merges.scans.end() && merges.scans_size() < kMostScans; ++scan) {
-    *merges.add_scans() = scan->second;
-  }
-  OPENEFS_ASSIGN_OR_RETURN(pb::OperationResult listed, execute(list));
+  const auto list_merges = [&](const std::string& after) {
+    pb::Operation list;
+    pb::ListMerges& merges = *list.mutable_list_merges();
+    merges.set_after(after);
+    *merges.mutable_share() = share;
+    for (auto scan = work.merges.scans.upper_bound(after);
+         scan != work.merges.scans.end() && merges.scans_size() < kMostScans; ++scan) {
+      *merges.add_scans() = scan->second;
+    }
+    return execute(list);
+  };
+  const auto list_relocations = [&](const std::string& after) {
+    pb::Operation list;
+    list.mutable_list_relocations()->set_after(after);
+    *list.mutable_list_relocations()->mutable_share() = share;
+    return execute(list);
+  };
+  OPENEFS_ASSIGN_OR_RETURN(pb::MergesResult listed, list_merges(work.merges.after()));
+  const bool has_relocations = listed.has_relocations();
   OPENEFS_ASSIGN_OR_RETURN(const RoundEnd merged,
-                           WorkOff(context, work, listed.mutable_merges(), work.merges));
+                           WorkOff(context, work, {work.merges, list_merges}, std::move(listed)));
   work.merges_were_idle |= merged == RoundEnd::kIdle;
   RoundEnd relocated = RoundEnd::kIdle;
-  if (listed.merges().has_relocations() && MayRelocate(context, work.group)) {
-    list.mutable_list_relocations()->set_after(work.relocations.after());
-    *list.mutable_list_relocations()->mutable_share() = work.window.Share(context);
-    OPENEFS_ASSIGN_OR_RETURN(listed, execute(list));
-    OPENEFS_ASSIGN_OR_RETURN(relocated,
-                             WorkOff(context, work, listed.mutable_merges(), work.relocations));
+  if (has_relocations && MayRelocate(context, work.group)) {
+    share = work.window.Share(context);
+    OPENEFS_ASSIGN_OR_RETURN(pb::MergesResult blobs, list_relocations(work.relocations.after()));
+    OPENEFS_ASSIGN_OR_RETURN(
+        relocated, WorkOff(context, work, {work.relocations, list_relocations}, std::move(blobs)));
   }
   // The two passes need not end in the same round.
   if (work.merges.got_on || !work.merges.scans.empty()) work.merges_were_idle = false;
   return work.merges_were_idle && relocated == RoundEnd::kIdle ? RoundEnd::kIdle : RoundEnd::kMore;
 }
 
-absl::StatusOr<RoundEnd> MergeExtentsJob::WorkOff(JobContext& context, GroupWork& work,
-                                                  pb::MergesResult* listed, Pass& pass) {
-  const int64_t began_ms = context.clock.MonotonicMs();
+// Tracks the list's rows, and ends it where a blob does.
+absl::Status MergeExtentsJob::Prepare(JobContext& context, GroupId group, MergeStep& step,
+                                      pb::MergesResult* listed) {
   for (const pb::TrackExtents& track : listed->track()) {
-    const absl::Status tracked = TrackRows(context, work.group, track);
+    step.has_tracks = true;
+    const absl::Status tracked = TrackRows(context, group, track);
     // The metadata disks are full, and merges make room. Or this file system alone is damaged.
     if (metadata::RefusalOf(tracked) == pb::FS_NOSPC || IsViolation(tracked)) {
-      pass.untracked.insert(track.fs_id());
+      step.pass.untracked.insert(track.fs_id());
     } else if (!tracked.ok()) {
       return tracked;
     }
   }
   EndAtFilledBlob(context.cluster->map(), listed);
-  if (!pass.Advance(*listed)) return pass.Restart() ? RoundEnd::kMore : RoundEnd::kIdle;
-  std::vector<Rewrite> rewrites = TakeRewrites(context.cluster->map(), *listed);
+  return absl::OkStatus();
+}
+
+std::vector<Rewrite> MergeExtentsJob::Take(const pb::ClusterMap& map, MergeStep& step,
+                                           pb::MergesResult listed) {
+  std::vector<Rewrite> rewrites = TakeRewrites(map, listed);
   // One file that clients are changing is the work of one node.
-  const bool is_one_busy_file = listed->scan().busy() && pass.scans.size() == 1;
+  const bool is_one_busy_file = listed.scan().busy() && step.pass.scans.size() == 1;
   if (rewrites.size() >= kRunsWorthSharing && !is_one_busy_file) has_backlog_ = true;
-  OPENEFS_ASSIGN_OR_RETURN(const Rewritten rewritten,
-                           RewriteRuns(context, work.group, std::move(rewrites), {}));
+  step.scan = listed.has_scan() ? std::optional(listed.scan()) : std::nullopt;
+  for (pb::MergesResult::Merge& item : *listed.mutable_merges()) {
+    if (item.has_plan()) *item.mutable_plan() = pb::ReadPlanResult();
+    step.items.push_back(item);
+  }
+  return rewrites;
+}
+
+// Unlike a step's first list, it goes on with a large file. The next step meets an error again.
+std::optional<std::vector<Rewrite>> MergeExtentsJob::ListMore(JobContext& context, GroupId group,
+                                                              MergeStep& step) {
+  if (step.items.empty()) return std::nullopt;
+  const std::string after =
+      step.scan.has_value() ? metadata::BeforeMerge(step.scan->key()) : step.items.back().key();
+  absl::StatusOr<pb::MergesResult> listed = step.list(after);
+  if (!listed.ok() || listed->merges().empty()) return std::nullopt;
+  // A file that has become busy or idle is scanned anew, which would repeat runs that are under
+  // way.
+  const pb::MergesResult::Merge& first = listed->merges(0);
+  if (step.scan.has_value() && first.key() == step.scan->key() && first.has_plan() &&
+      first.offset() + metadata::BytesOf(first.plan()) <= step.scan->offset())
+    return std::nullopt;
+  if (!Prepare(context, group, step, &*listed).ok()) return std::nullopt;
+  step.pass.Extend(after, *listed);
+  return Take(context.cluster->map(), step, *std::move(listed));
+}
+
+absl::StatusOr<RoundEnd> MergeExtentsJob::WorkOff(JobContext& context, GroupWork& work,
+                                                  MergeStep step, pb::MergesResult listed) {
+  const int64_t began_ms = context.clock.MonotonicMs();
+  Pass& pass = step.pass;
+  OPENEFS_RETURN_IF_ERROR(Prepare(context, work.group, step, &listed));
+  if (!pass.Advance(listed)) return pass.Restart() ? RoundEnd::kMore : RoundEnd::kIdle;
+  RewriteOptions options{.list_more = [&] { return ListMore(context, work.group, step); }};
+  if (work.has_merged_on_disks) options.listing_ms = kShortListingMs;
+  OPENEFS_ASSIGN_OR_RETURN(
+      const Rewritten rewritten,
+      RewriteRuns(context, work.group, Take(context.cluster->map(), step, std::move(listed)),
+                  std::move(options)));
+  if (rewritten.bytes > 0) work.has_merged_on_disks = !rewritten.used_bucket;
   const int64_t now_ms = context.clock.MonotonicMs();
   work.window.Note(rewritten.bytes, now_ms - began_ms);
   if (rewritten.bytes > 0) {
@@ -255,7 +352,7 @@ absl::StatusOr<RoundEnd> MergeExtentsJob::WorkOff(JobContext& context, GroupWork
   // A file that gets nowhere begins anew later. Its pass must not end, or pay off its backlog.
   std::set<std::string> stuck;
   std::vector<pb::Operation> ends;
-  for (const pb::MergesResult::Merge& item : listed->merges()) {
+  for (const pb::MergesResult::Merge& item : step.items) {
     if (item.has_plan() && !rewritten.offered.contains(item.key())) stuck.insert(item.key());
     if (stuck.contains(item.key())) {
       pass.scans.erase(item.key());
@@ -263,7 +360,7 @@ absl::StatusOr<RoundEnd> MergeExtentsJob::WorkOff(JobContext& context, GroupWork
       if (pass.scans.contains(item.key())) pass.scans[item.key()].clear_clean_generation();
     } else if (!item.has_plan()) {
       // A move that has to wait names the same rows in every pass, which is no progress.
-      pass.got_on |= item.offset() == UINT64_MAX || (item.offset() != 0 && listed->track().empty());
+      pass.got_on |= item.offset() == UINT64_MAX || (item.offset() != 0 && !step.has_tracks);
       if (item.offset() == UINT64_MAX)
         ends.push_back(metadata::CommitOfRewrite(item, nullptr, /*old_data=*/false));
     }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "control/core/scheduler/job.h"
@@ -16,8 +17,11 @@ struct OldDataStep {
   uint64_t bytes = 0;     // that were rewritten
 };
 
-// `runs` is an answer to ListOldData.
+using ListOldDataAfter = std::function<absl::StatusOr<pb::MergesResult>(const std::string& after)>;
+
+// `runs` is an answer to ListOldData. `list` gives further ones, if the step takes more.
 absl::StatusOr<OldDataStep> RewriteOldData(JobContext& context, GroupId group,
-                                           pb::MergesResult runs, const metadata::DataHome& home);
+                                           pb::MergesResult runs, const metadata::DataHome& home,
+                                           const ListOldDataAfter& list);
 
 }  // namespace openefs::control

@@ -52,7 +52,8 @@ class RewriteOldDataJob final : public Job {
   absl::StatusOr<RoundEnd> GoOn(JobContext& context, metadata::RecordStore& records,
                                 const metadata::Record& record, std::set<GroupId>* silent);
   absl::StatusOr<uint64_t> RewriteListed(JobContext& context, GroupId group, pb::MergesResult runs,
-                                         const metadata::DataHome& home, pb::EfsKeyChange* pass);
+                                         const metadata::DataHome& home,
+                                         const ListOldDataAfter& list, pb::EfsKeyChange* pass);
 
   const HomeOf home_of_;
   std::map<std::string, pb::EfsKeyChange> own_passes_;  // by record, unless this node leads
@@ -73,10 +74,11 @@ const pb::FileSystem* FindFileSystem(const pb::ClusterState& cluster, const std:
 absl::StatusOr<uint64_t> RewriteOldDataJob::RewriteListed(JobContext& context, GroupId group,
                                                           pb::MergesResult runs,
                                                           const metadata::DataHome& home,
+                                                          const ListOldDataAfter& list,
                                                           pb::EfsKeyChange* pass) {
   const int64_t began_ms = context.clock.MonotonicMs();
   OPENEFS_ASSIGN_OR_RETURN(const OldDataStep step,
-                           RewriteOldData(context, group, std::move(runs), home));
+                           RewriteOldData(context, group, std::move(runs), home, list));
   pass->set_after(step.after);
   if (step.found) pass->set_found(true);
   has_backlog_ |= step.has_more;
@@ -154,15 +156,19 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
   list.mutable_list_old_data()->set_data_key(change.data_key());
   list.mutable_list_old_data()->set_limit(static_cast<uint32_t>(share.max_bytes() / kMaxIoBytes));
   *list.mutable_list_old_data()->mutable_share() = share;
-  list.mutable_list_old_data()->set_after(change.after());
-  auto listed = Execute(context.metadata, group, std::move(list), {.signal = context.signal});
+  const auto list_after = [&](const std::string& after) -> absl::StatusOr<pb::MergesResult> {
+    list.mutable_list_old_data()->set_after(after);
+    OPENEFS_ASSIGN_OR_RETURN(pb::OperationResult result,
+                             Execute(context.metadata, group, list, {.signal = context.signal}));
+    return std::move(*result.mutable_merges());
+  };
+  auto listed = list_after(change.after());
   if (absl::IsUnavailable(listed.status())) silent->insert(group);
   const bool is_in_transfer = metadata::RefusalOf(listed.status()) == pb::FS_GRACE;
   if (is_in_transfer) return RoundEnd::kDone;
   if (!listed.ok()) return listed.status();
-  OPENEFS_ASSIGN_OR_RETURN(
-      const uint64_t bytes,
-      RewriteListed(context, group, std::move(*listed->mutable_merges()), *home, &change));
+  OPENEFS_ASSIGN_OR_RETURN(const uint64_t bytes, RewriteListed(context, group, *std::move(listed),
+                                                               *home, list_after, &change));
   if (change.after().empty())
     change.set_shard((change.shard() + 1) % ShardCount(file_system->fs_id()));
   const bool ended = change.after().empty() && change.shard() == 0;

@@ -1,6 +1,7 @@
 #include "control/file_systems/lifecycle/rewrite_run.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -10,6 +11,8 @@
 #include "common/shards.h"
 #include "control/cluster/placement/fragment_places.h"
 #include "control/cluster/placement/headroom.h"
+#include "control/core/pipeline/transfer_memory.h"
+#include "control/file_systems/lifecycle/rewrite_share.h"
 #include "control/file_systems/lifecycle/stopped_rewrites.h"
 #include "control/file_systems/lifecycle/wide_blobs.h"
 #include "datastore/codes/code_table.h"
@@ -21,6 +24,11 @@ namespace openefs::control {
 namespace {
 
 using Piece = pb::ReadPlanResult::Piece;
+
+// A window that has grown is noticed after so long.
+constexpr int64_t kLookMs = 20;
+// A shorter blob counts as this long, which bounds the number of those under way.
+constexpr uint64_t kLeastTaskBytes = 32 << 10;
 
 FileSystemId FileSystemOfRewrite(const Rewrite& rewrite) {
   return WholeFileSystem(metadata::FileSystemOfMerge(rewrite.run.key()).value_or(0));
@@ -103,9 +111,10 @@ bool BucketTakes(const pb::ClusterMap& map, const Pool& pool) {
 class Calls {
  public:
   explicit Calls(const std::shared_ptr<StopSignal>& signal)
-      : signal_(signal), answers_(std::make_shared<Inbox<absl::AnyInvocable<void()>>>(signal)) {}
+      : answers_(std::make_shared<Inbox<absl::AnyInvocable<void()>>>(signal)) {}
 
-  // The callback for one call. `then` gets its answer inside Finish, and may begin further calls.
+  // The callback for one call. `then` gets its answer inside HandleNext, and may begin further
+  // calls.
   template <typename Then>
   auto Expect(Then then) {
     ++open_;
@@ -116,20 +125,17 @@ class Calls {
     };
   }
 
-  // Waits for all of them; each has a deadline of its own. False: the role stops.
-  bool Finish() {
-    constexpr int64_t kLookMs = 60'000;
-    while (open_ > 0 && !signal_->Stopped()) {
-      auto next = answers_->Take(kLookMs);
-      if (!next.has_value()) continue;
-      --open_;
-      (*next)();
-    }
-    return open_ == 0;
+  // Handles the next answer, if one comes within `ms`. Each call has a deadline of its own.
+  void HandleNext(int64_t ms) {
+    auto next = answers_->Take(ms);
+    if (!next.has_value()) return;
+    --open_;
+    (*next)();
   }
 
+  bool empty() const { return open_ == 0; }
+
  private:
-  const std::shared_ptr<StopSignal> signal_;
   const std::shared_ptr<Inbox<absl::AnyInvocable<void()>>> answers_;
   size_t open_ = 0;
 };
@@ -137,29 +143,29 @@ class Calls {
 class Rewriting {
  public:
   Rewriting(JobContext& context, GroupId group, RewriteOptions options)
-      : context_(context),
-        group_(group),
-        options_(options),
-        calls_(context.signal),
-        filler_(context.cluster->map()) {}
+      : context_(context), group_(group), options_(std::move(options)), calls_(context.signal) {}
 
-  // A run that cannot be read now is left for a later pass.
-  void Add(Rewrite& rewrite) {
-    BlobParts parts = PartsOf(rewrite.run.plan());
-    if (!IsReadable(context_, parts)) return;
-    if (filler_.Add(rewrite.run, PoolOf(rewrite))) tasks_.emplace_back();
-    tasks_.back().runs.push_back({&rewrite, std::move(parts)});
-    ++tasks_.back().unread;
-  }
-
-  absl::StatusOr<Rewritten> Run() {
-    for (Task& task : tasks_) task.in_bucket = GoesToBucket(task);
-    if (!context_.blobs.ReachesBucket(/*writes=*/true))
-      std::erase_if(tasks_, [](const Task& task) { return task.in_bucket; });
-    for (size_t i = 0; i < tasks_.size(); ++i) {
-      for (Source& source : tasks_[i].runs) Read(i, source, source.parts.begin());
+  absl::StatusOr<Rewritten> Run(std::vector<Rewrite> rewrites) {
+    // While the system group is away, the file systems' own groups refuse what would do harm.
+    if (!rewrites.empty())
+      stopped_ = FindStoppedRewrites(context_).value_or(std::set<FileSystemId>());
+    Begin(std::move(rewrites));
+    bool has_more = options_.list_more != nullptr && rewritten_.used_bucket;
+    while (!context_.signal->Stopped()) {
+      if (context_.renew_lease) context_.renew_lease();
+      has_more = has_more && failure_.ok() && context_.clock.MonotonicMs() < last_list_ms_;
+      if (has_more && HasRoom() && memory_.TryGrow(RewriteWindow::kLeastBytes)) {
+        auto more = options_.list_more();
+        has_more = more.has_value();
+        if (has_more) Begin(*std::move(more));
+        memory_.Shrink(RewriteWindow::kLeastBytes);
+      } else if (calls_.empty()) {
+        break;
+      } else {
+        calls_.HandleNext(kLookMs);
+      }
     }
-    if (!calls_.Finish()) return absl::CancelledError("stopping");
+    if (!calls_.empty()) return absl::CancelledError("stopping");
     for (const auto& [fs, violation] : violations_) StopRewrites(context_, fs, violation);
     if (!failure_.ok()) {
       Log(LogLevel::kWarning, "control.rewrite.failed",
@@ -170,7 +176,7 @@ class Rewriting {
 
  private:
   struct Source {
-    Rewrite* rewrite;
+    Rewrite rewrite;
     BlobParts parts;
   };
   // One new blob.
@@ -178,12 +184,13 @@ class Rewriting {
     std::vector<Source> runs;
     size_t unread = 0;
     bool in_bucket = false;
+    uint64_t claimed_bytes = 0;
     std::optional<datastore::WrittenBlob> blob;
 
-    const Rewrite& first() const { return *runs.front().rewrite; }
+    const Rewrite& first() const { return runs.front().rewrite; }
     uint64_t Bytes() const {
       uint64_t bytes = 0;
-      for (const Source& source : runs) bytes += metadata::BytesOf(source.rewrite->run.plan());
+      for (const Source& source : runs) bytes += metadata::BytesOf(source.rewrite.run.plan());
       return bytes;
     }
   };
@@ -197,36 +204,95 @@ class Rewriting {
             !CheckHeadroom(map, pool).ok());
   }
 
-  void Read(size_t i, Source& source, BlobParts::iterator next) {
+  // The first limit protects the data nodes. It grows with what they, or the bucket, have given, so
+  // that a commit after a download over a thin link is not too late.
+  bool HasRoom() const {
+    return near_bytes_ <
+               std::min(RewriteWindow::kLeastBytes + read_bytes_, RewriteWindow::kMostBytes) &&
+           upload_bytes_ < context_.blobs.BucketWindowBytes();
+  }
+
+  // A run that cannot be read or written now is left for a later pass.
+  std::vector<Task> TasksOf(std::vector<Rewrite> rewrites) {
+    const auto is_open = options_.old_data ? TakesMoves : TakesRewrites;
+    BlobFiller filler(context_.cluster->map());
+    std::vector<std::pair<Source, bool>> sources;  // and whether it begins a blob
+    sources.reserve(rewrites.size());              // the filler refers to them
+    for (Rewrite& rewrite : rewrites) {
+      const auto [pool, is_new] = open_pools_.try_emplace(PoolOf(rewrite));
+      if (is_new) pool->second = is_open(context_.cluster->map(), pool->first);
+      if (!pool->second || stopped_.contains(FileSystemOfRewrite(rewrite))) continue;
+      // Several lists may name a shared blob.
+      if (rewrite.run.has_triggers() && !relocated_.insert(rewrite.run.key()).second) continue;
+      BlobParts parts = PartsOf(rewrite.run.plan());
+      if (!IsReadable(context_, parts)) continue;
+      auto& [source, begins] =
+          sources.emplace_back(Source{std::move(rewrite), std::move(parts)}, false);
+      begins = filler.Add(source.rewrite.run, pool->first);
+    }
+    std::vector<Task> tasks;
+    for (auto& [source, begins] : sources) {
+      if (begins) tasks.emplace_back();
+      tasks.back().runs.push_back(std::move(source));
+    }
+    return tasks;
+  }
+
+  void Begin(std::vector<Rewrite> rewrites) {
+    const bool takes_uploads = context_.blobs.ReachesBucket(/*writes=*/true);
+    for (Task& planned : TasksOf(std::move(rewrites))) {
+      planned.in_bucket = GoesToBucket(planned);
+      if (planned.in_bucket && !takes_uploads) continue;
+      Task& task = tasks_.emplace_back(std::move(planned));
+      task.unread = task.runs.size();
+      task.claimed_bytes = std::max(task.Bytes(), kLeastTaskBytes);
+      memory_.Grow(task.claimed_bytes);
+      near_bytes_ += task.claimed_bytes;
+      if (task.in_bucket) upload_bytes_ += task.claimed_bytes;
+      rewritten_.used_bucket |= task.in_bucket;
+      for (Source& source : task.runs) Read(task, source, source.parts.begin());
+    }
+  }
+
+  // After a failure no list follows, so only a task that has its blob gives back its room.
+  void Release(const Task& task) {
+    memory_.Shrink(task.claimed_bytes);
+    (task.in_bucket ? upload_bytes_ : near_bytes_) -= task.claimed_bytes;
+  }
+
+  void Read(Task& task, Source& source, BlobParts::iterator next) {
     if (next == source.parts.end()) {
-      if (--tasks_[i].unread == 0) Write(i);
+      if (--task.unread == 0) Write(task);
       return;
     }
+    rewritten_.used_bucket |= next->first.in_bucket();
     const BlobPart& part = next->second;
     const uint32_t length = part.end - part.begin;
-    const auto then = [this, i, &source, next, length](absl::StatusOr<BufferList> read) {
+    const auto then = [this, &task, &source, next, length](absl::StatusOr<BufferList> read) {
       if (read.ok() && TotalBytes(*read) != length)
         read = absl::InternalError("a blob gave fewer bytes than asked");
       if (!read.ok()) return failure_.Update(read.status());
       next->second.bytes.reserve(length);
       for (const Buffer& buffer : *read) next->second.bytes.append(buffer.view());
-      Read(i, source, std::next(next));
+      Read(task, source, std::next(next));
     };
-    context_.blobs.Read({next->first, part.blob_length, part.begin, length,
-                         source.rewrite->home.key, source.rewrite->requester},
+    context_.blobs.Read({next->first, part.blob_length, part.begin, length, source.rewrite.home.key,
+                         source.rewrite.requester},
                         calls_.Expect(then));
   }
 
-  void Write(size_t i) {
-    Task& task = tasks_[i];
+  void Write(Task& task) {
+    read_bytes_ += task.claimed_bytes;
+    if (task.in_bucket) near_bytes_ -= task.claimed_bytes;
     std::string bytes;
     bytes.reserve(task.Bytes());
     for (Source& source : task.runs)
-      Assemble(source.rewrite->run.plan(), std::exchange(source.parts, {}), &bytes);
-    const auto then = [this, i](absl::StatusOr<datastore::WrittenBlob> written) {
+      Assemble(source.rewrite.run.plan(), std::exchange(source.parts, {}), &bytes);
+    const auto then = [this, &task](absl::StatusOr<datastore::WrittenBlob> written) {
       if (!written.ok()) return failure_.Update(written.status());
-      tasks_[i].blob = *written;
-      Commit(i);
+      task.blob = *written;
+      Release(task);
+      Commit(task);
     };
     context_.blobs.Write(
         {Buffer::FromString(std::move(bytes))},
@@ -235,10 +301,9 @@ class Rewriting {
   }
 
   // The runs of a file may be committed in any order, since each is judged by its source.
-  void Commit(size_t i) {
-    const auto then = [this, i](absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> answer) {
+  void Commit(Task& task) {
+    const auto then = [this, &task](absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> answer) {
       if (!answer.ok()) return failure_.Update(answer.status());
-      const Task& task = tasks_[i];
       rewritten_.offered.insert(task.first().run.key());
       const auto& results = (*answer)->results();
       uint64_t kept = 0;
@@ -247,12 +312,13 @@ class Rewriting {
           violations_[FileSystemOfRewrite(task.first())] = results[run].violation();
         if (!results[run].write().has_kept_blob()) continue;
         rewritten_.bytes +=
-            metadata::BytesOf(task.runs[static_cast<size_t>(run)].rewrite->run.plan());
+            metadata::BytesOf(task.runs[static_cast<size_t>(run)].rewrite.run.plan());
         ++kept;
       }
       context_.items.Add(kept);
+      task.runs = std::vector<Source>();  // their plans may hold inline data
     };
-    context_.metadata.Execute(CommitOf(tasks_[i]), calls_.Expect(then));
+    context_.metadata.Execute(CommitOf(task), calls_.Expect(then));
   }
 
   std::unique_ptr<pb::SegmentRequest> CommitOf(const Task& task) const {
@@ -265,7 +331,7 @@ class Rewriting {
     blob.set_membership(task.blob->membership);
     uint32_t part_offset = 0;
     for (const Source& source : task.runs) {
-      const pb::MergesResult::Merge& run = source.rewrite->run;
+      const pb::MergesResult::Merge& run = source.rewrite.run;
       pb::Operation& commit = *request->add_operations();
       commit = metadata::CommitOfRewrite(run, &blob, options_.old_data);
       if (task.runs.size() == 1) break;
@@ -280,9 +346,16 @@ class Rewriting {
   JobContext& context_;
   const GroupId group_;
   const RewriteOptions options_;
+  const int64_t last_list_ms_ = context_.clock.MonotonicMs() + options_.listing_ms;
   Calls calls_;
-  BlobFiller filler_;
-  std::vector<Task> tasks_;
+  std::set<FileSystemId> stopped_;
+  std::map<Pool, bool> open_pools_;
+  std::set<std::string> relocated_;
+  std::deque<Task> tasks_;
+  MemoryClaim memory_;
+  uint64_t near_bytes_ = 0;    // of the tasks that are being read, or written to disks
+  uint64_t upload_bytes_ = 0;  // of those for the bucket
+  uint64_t read_bytes_ = 0;
   absl::Status failure_;  // the first
   std::map<FileSystemId, std::string> violations_;
   Rewritten rewritten_;
@@ -307,21 +380,7 @@ absl::Status TrackRows(JobContext& context, GroupId group, const pb::TrackExtent
 
 absl::StatusOr<Rewritten> RewriteRuns(JobContext& context, GroupId group,
                                       std::vector<Rewrite> rewrites, RewriteOptions options) {
-  if (!rewrites.empty()) {
-    // While the system group is away, the file systems' own groups refuse what would do harm.
-    const auto stopped = FindStoppedRewrites(context).value_or(std::set<FileSystemId>());
-    std::erase_if(rewrites,
-                  [&](const Rewrite& each) { return stopped.contains(FileSystemOfRewrite(each)); });
-  }
-  Rewriting rewriting(context, group, options);
-  const auto is_open = options.old_data ? TakesMoves : TakesRewrites;
-  std::map<Pool, bool> takes;
-  for (Rewrite& rewrite : rewrites) {
-    const auto [pool, is_new] = takes.try_emplace(PoolOf(rewrite));
-    if (is_new) pool->second = is_open(context.cluster->map(), pool->first);
-    if (pool->second) rewriting.Add(rewrite);
-  }
-  return rewriting.Run();
+  return Rewriting(context, group, std::move(options)).Run(std::move(rewrites));
 }
 
 }  // namespace openefs::control

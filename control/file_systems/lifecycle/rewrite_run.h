@@ -4,6 +4,8 @@
 // does not take is collected.
 #pragma once
 
+#include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -30,11 +32,16 @@ absl::Status TrackRows(JobContext& context, GroupId group, const pb::TrackExtent
 
 struct RewriteOptions {
   bool old_data = false;  // the list is of LIST_OLD_DATA
+  // One list cannot keep a distant bucket busy. So once a run goes to it or comes from it, this is
+  // asked for the next list whenever there is room, until it has none or `listing_ms` have passed.
+  std::function<std::optional<std::vector<Rewrite>>()> list_more = nullptr;
+  int64_t listing_ms = 8'000;  // long against the last uploads, during which the link idles
 };
 
 struct Rewritten {
   uint64_t bytes = 0;             // that files have taken
   std::set<std::string> offered;  // keys with a blob that was taken, or refused after a change
+  bool used_bucket = false;
 };
 
 // Runs as a list gave them, in that order; all are under way at once, and adjacent ones may share a

@@ -3,7 +3,6 @@
 // ends with a transaction that fails if another process has changed that record meanwhile.
 #include <algorithm>
 #include <functional>
-#include <future>
 #include <optional>
 #include <string>
 #include <utility>
@@ -22,6 +21,7 @@
 #include "control/file_systems/provisioning/jobs.h"
 #include "control/file_systems/provisioning/transfer_room.h"
 #include "control/file_systems/quotas/quota_tags.h"
+#include "control/file_systems/transfer/change_writer.h"
 #include "control/file_systems/transfer/copy.h"
 #include "control/file_systems/transfer/read_changes.h"
 #include "control/file_systems/transfer/restore.h"
@@ -120,7 +120,7 @@ class CopyStep {
     for (uint32_t shard = 0; shard < positions.size(); ++shard) {
       if (positions[shard].complete) continue;
       OPENEFS_ASSIGN_OR_RETURN(const bool is_complete,
-                               CopyShard(from, transfer, shard, positions[shard].after));
+                               CopyShard(from, to, shard, positions[shard].after));
       if (!is_complete || IsTimeUp()) return false;
     }
     return true;
@@ -155,7 +155,7 @@ class CopyStep {
   }
 
   // Reads each batch while the one before is written. True: the shard is complete.
-  absl::StatusOr<bool> CopyShard(const TransferContext& from, const Transfer& transfer,
+  absl::StatusOr<bool> CopyShard(const TransferContext& from, const TransferContext& to,
                                  uint32_t shard, const std::string& after) {
     ChangeRange range{.shard = shard,
                       .to = copy_.snapshot_number(),
@@ -163,29 +163,25 @@ class CopyStep {
                       .to_id = copy_.snapshot(),
                       .allow_lost = true,
                       .record_key = SourceKey()};
-    OPENEFS_ASSIGN_OR_RETURN(pb::ChangeBatch batch, ReadChanges(from, range));
-    while (true) {
-      const bool is_last = batch.last();
-      range.after = batch.next();
-      std::future<absl::StatusOr<pb::ChangeBatch>> next;
-      if (!is_last && !IsTimeUp()) {
-        next = std::async(job_.concurrent ? std::launch::async : std::launch::deferred, ReadChanges,
-                          from, range);
-      }
-      OPENEFS_RETURN_IF_ERROR(Write(transfer, shard, std::move(batch)));
-      if (!next.valid()) return is_last;
-      OPENEFS_ASSIGN_OR_RETURN(batch, next.get());
+    ChangeWriter writer(&job_.blobs, &target_snapshots_, kCopyTransfer, job_.concurrent);
+    absl::Status read;
+    absl::Status written;
+    bool is_last = false;
+    for (bool goes_on = true; goes_on && written.ok();) {
+      absl::StatusOr<pb::ChangeBatch> batch = ReadChanges(from, range);
+      read = batch.status();
+      if (!read.ok()) break;
+      is_last = batch->last();
+      range.after = batch->next();
+      goes_on = !is_last && !IsTimeUp();
+      written = writer.Add(to, shard, *std::move(batch));
     }
-  }
-
-  absl::Status Write(const Transfer& transfer, uint32_t shard, pb::ChangeBatch batch) {
-    const int rows = batch.rows_size();
-    uint64_t bytes = 0;
-    for (const pb::ChangeRow& row : batch.rows()) bytes += row.data().size();
-    OPENEFS_RETURN_IF_ERROR(transfer.Write(shard, std::move(batch)));
-    copy_.set_done_rows(copy_.done_rows() + rows);
-    copy_.set_done_bytes(copy_.done_bytes() + bytes);
-    return absl::OkStatus();
+    written = writer.Finish();
+    copy_.set_done_rows(copy_.done_rows() + writer.rows());
+    copy_.set_done_bytes(copy_.done_bytes() + writer.data_bytes());
+    OPENEFS_RETURN_IF_ERROR(written);
+    OPENEFS_RETURN_IF_ERROR(read);
+    return is_last;
   }
 
   JobContext& job_;

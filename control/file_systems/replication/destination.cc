@@ -1,7 +1,7 @@
 #include "control/file_systems/replication/destination.h"
 
 #include <algorithm>
-#include <future>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -14,6 +14,7 @@
 #include "control/core/records/test_scale.h"
 #include "control/core/records/typed_records.h"
 #include "control/file_systems/quotas/default_quota_rules.h"
+#include "control/file_systems/replication/batch_fetcher.h"
 #include "control/file_systems/replication/configuration.h"
 #include "control/file_systems/replication/consent.h"
 #include "control/file_systems/replication/lag.h"
@@ -22,6 +23,7 @@
 #include "control/file_systems/replication/replica_access.h"
 #include "control/file_systems/replication/replica_homes.h"
 #include "control/file_systems/snapshots/retention.h"
+#include "control/file_systems/transfer/change_writer.h"
 #include "control/file_systems/transfer/lost_files.h"
 #include "control/file_systems/transfer/restore.h"
 #include "control/file_systems/transfer/transfer.h"
@@ -46,9 +48,11 @@ bool EndsSync(const absl::Status& status) {
 class DestinationStep {
  public:
   DestinationStep(const ReplicationServices& services, const CallSource& call_source,
-                  pb::EfsReplication replication, const pb::EfsFileSystem& owner, uint64_t now_ms)
+                  bool is_distant, pb::EfsReplication replication, const pb::EfsFileSystem& owner,
+                  uint64_t now_ms)
       : services_(services),
         call_source_(call_source),
+        is_distant_(is_distant),
         replication_(std::move(replication)),
         owner_(owner),
         context_{services.metadata, services.blobs, services.signal, owner.fs_id()},
@@ -304,8 +308,10 @@ class DestinationStep {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<pb::ChangeBatch> Fetch(uint32_t shard, const std::string& after) const {
+  absl::StatusOr<pb::ChangeBatch> Fetch(uint32_t shard, const std::string& after,
+                                        uint32_t list_starts) const {
     pb::PeerRequest request;
+    request.mutable_read()->set_list_starts(list_starts);
     request.mutable_read()->set_sequence(state().sequence());
     request.mutable_read()->set_shard(shard);
     request.mutable_read()->set_after(after);
@@ -314,48 +320,48 @@ class DestinationStep {
     *request.mutable_read()->mutable_retry() = state().sync().base_lost().ranges();
     const auto response = Call(std::move(request));
     if (!response.ok()) return response.status();
-    auto batch = ParseSyncBatch(*response, after);
+    auto batch = (list_starts == 0 ? ParseSyncBatch : ParseBatchStarts)(*response, after);
     // What a proxy has answered instead of the peer is no reason to discard a long transfer.
     if (!batch.ok()) return absl::UnavailableError(batch.status().message());
     return batch;
   }
 
-  absl::Status Apply(TransferRoom* room, uint32_t shard, pb::ChangeBatch batch) {
-    auto context = services_.WithDataOf(owner_);
-    if (!context.ok()) return context.status();
-    // A sync that only deletes needs no room, so it goes on and frees space.
-    context->place_data = std::bind_front(&TransferRoom::Place, room);
-    const int rows = batch.rows_size();
-    uint64_t bytes = 0;
-    for (const pb::ChangeRow& row : batch.rows()) bytes += row.data().size();
-    OPENEFS_RETURN_IF_ERROR(
-        Transfer(*context, &catalog_, state().transfer()).Write(shard, std::move(batch)));
-    applied_rows_ += rows;
-    applied_bytes_ += bytes;
-    return absl::OkStatus();
-  }
-
-  // Fetches each batch while another thread applies the one before. True: all shards are complete.
+  // Fetches batches while others are applied. True: all shards are complete.
   absl::StatusOr<bool> Pull(std::vector<ShardPosition> positions) {
     const auto& progress = replication_.status().progress();
     TransferRoom room(
         {services_.metadata, services_.signal, services_.cluster, services_.survey_disks},
         owner_.zone(),
         progress.estimated_bytes() - std::min(progress.estimated_bytes(), progress.bytes()));
-    std::future<absl::Status> applying;
-    for (uint32_t shard = 0; shard < positions.size(); ++shard) {
-      ShardPosition& position = positions[shard];
-      while (!position.complete && (!applying.valid() || ElapsedMs() < kSyncStepMs)) {
-        auto batch = Fetch(shard, position.after);
-        if (applying.valid()) OPENEFS_RETURN_IF_ERROR(applying.get());
-        if (!batch.ok()) return batch.status();
-        position = {batch->next(), batch->last()};
-        applying = std::async(std::launch::async, &DestinationStep::Apply, this, &room, shard,
-                              *std::move(batch));
-      }
-    }
-    if (applying.valid()) OPENEFS_RETURN_IF_ERROR(applying.get());
+    ChangeWriter writer(&services_.blobs, &catalog_, state().transfer());
+    absl::Status pulled;
+    for (uint32_t shard = 0; shard < positions.size() && pulled.ok(); ++shard)
+      pulled = PullShard(shard, positions[shard], room, writer);
+    const absl::Status written = writer.Finish();
+    applied_rows_ += writer.rows();
+    applied_bytes_ += writer.data_bytes();
+    OPENEFS_RETURN_IF_ERROR(written);
+    OPENEFS_RETURN_IF_ERROR(pulled);
     return std::ranges::all_of(positions, &ShardPosition::complete);
+  }
+
+  absl::Status PullShard(uint32_t shard, ShardPosition& position, TransferRoom& room,
+                         ChangeWriter& writer) {
+    // After a failure the peer gets one request at a time, until a step has succeeded.
+    BatchFetcher fetcher(std::bind_front(&DestinationStep::Fetch, this, shard), position.after,
+                         is_distant_ && replication_.status().error().empty(), &services_.clock);
+    while (!position.complete) {
+      const bool is_time_up = has_fetched_ && ElapsedMs() >= kSyncStepMs;
+      if (is_time_up && !fetcher.has_fetches_under_way()) break;
+      OPENEFS_ASSIGN_OR_RETURN(pb::ChangeBatch batch, fetcher.Next(is_time_up));
+      has_fetched_ = true;
+      position = {batch.next(), batch.last()};
+      OPENEFS_ASSIGN_OR_RETURN(TransferContext context, services_.WithDataOf(owner_));
+      // A sync that only deletes needs no room, so it goes on and frees space.
+      context.place_data = std::bind_front(&TransferRoom::Place, &room);
+      OPENEFS_RETURN_IF_ERROR(writer.Add(std::move(context), shard, std::move(batch)));
+    }
+    return absl::OkStatus();
   }
 
   void StoreOutcome(Draft& draft, const absl::Status& outcome) {
@@ -448,6 +454,7 @@ class DestinationStep {
 
   const ReplicationServices& services_;
   const CallSource& call_source_;
+  const bool is_distant_;
   pb::EfsReplication replication_;
   const pb::EfsFileSystem& owner_;
   const TransferContext context_;
@@ -459,6 +466,7 @@ class DestinationStep {
 
   // What this step has achieved or found.
   bool is_read_only_ = false;
+  bool has_fetched_ = false;
   bool is_base_suspect_ = false;
   bool is_refused_ = false;               // by the destination's policy
   bool is_overtaken_ = false;             // by another copy of this destination
@@ -490,7 +498,8 @@ bool IsDestinationDue(const pb::EfsReplication& replication, uint64_t now_ms) {
 }
 
 absl::Status RunDestinationStep(const ReplicationServices& services, const std::string& account,
-                                const std::string& file_system, const CallSource& call_source) {
+                                const std::string& file_system, const CallSource& call_source,
+                                bool is_distant) {
   metadata::RecordStore records(&services.metadata, services.signal);
   Draft draft(records, /*again=*/false);
   auto replication = draft.Find<pb::EfsReplication>(efs_keys::Replication(account, file_system));
@@ -502,7 +511,9 @@ absl::Status RunDestinationStep(const ReplicationServices& services, const std::
   if (!now_ms.ok() || !IsDestinationDue(*replication, *now_ms)) return now_ms.status();
   if (!owner->replication_destination() && !replication->deleting())
     return RefuseToOverwrite(records, *replication);
-  return DestinationStep(services, call_source, *std::move(replication), *owner, *now_ms).Run();
+  return DestinationStep(services, call_source, is_distant, *std::move(replication), *owner,
+                         *now_ms)
+      .Run();
 }
 
 }  // namespace openefs::control

@@ -17,8 +17,10 @@ bool IsDestinationDue(const pb::EfsReplication& replication, uint64_t now_ms);
 
 // Does a few seconds of what is due: begins, continues or commits a sync, or makes the destination
 // of a deleted replication writable, which needs no source. The record and the shards have all
-// state, so any process may run the next step, even at the same time. Blocks.
+// state, so any process may run the next step, even at the same time. Blocks. With
+// `is_distant`, several threads may call the source at once, after a first call has succeeded.
 absl::Status RunDestinationStep(const ReplicationServices& services, const std::string& account,
-                                const std::string& file_system, const CallSource& call_source);
+                                const std::string& file_system, const CallSource& call_source,
+                                bool is_distant = false);
 
 }  // namespace openefs::control

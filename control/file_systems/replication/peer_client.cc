@@ -17,6 +17,8 @@
 namespace openefs::control {
 namespace {
 
+constexpr uint64_t kMostUnanswered = 3;
+
 // Empty unless the body is a JSON object of a plausible size.
 boost::json::object PeerJson(const std::string& body) {
   constexpr size_t kMaxJsonBytes = size_t{64} << 10;
@@ -38,17 +40,19 @@ absl::Status PeerRefusal(const std::string& region, const HttpResponse& response
                                     : absl::UnavailableError(message);
 }
 
+absl::Status UnreachablePeer(const std::string& region, const absl::Status& cause) {
+  return absl::UnavailableError(
+      absl::StrCat("Peer ", region, " is unreachable: ", cause.message(), "."));
+}
+
 }  // namespace
 
 PeerClient::PeerClient(pb::EfsPeer peer, Credentials credentials,
                        std::shared_ptr<StopSignal> signal)
     : peer_(std::move(peer)),
       credentials_(std::move(credentials)),
-      http_("", std::move(signal),
-            {.timeout_ms = 45'000,
-             .stall_timeout_s = 20,
-             .max_response_bytes = kMaxPeerResponseBytes,
-             .ca_pem = peer_.ca()}) {}
+      signal_(std::move(signal)),
+      unanswered_({.least_bytes = kMostUnanswered * kSyncBatchDataBytes}) {}
 
 absl::StatusOr<std::unique_ptr<PeerClient>> PeerClient::Open(metadata::RecordStore& records,
                                                              const SealingKey* root_key,
@@ -102,6 +106,8 @@ absl::StatusOr<std::string> PeerClient::Call(const pb::EfsReplication& replicati
 
 absl::StatusOr<std::string> PeerClient::Send(const char* method, const char* uri,
                                              std::string body) {
+  auto turn = unanswered_.Begin(kSyncBatchDataBytes, INT64_MAX, *signal_);
+  if (!turn.ok()) return UnreachablePeer(peer_.region(), turn.status());
   HttpRequest request;
   request.method = method;
   request.target = uri;
@@ -110,13 +116,33 @@ absl::StatusOr<std::string> PeerClient::Send(const char* method, const char* uri
   request.body = std::move(body);
   Sign(credentials_, peer_.region(), "elasticfilesystem", SystemClock::Get()->WallMs() / 1'000,
        &request);
-  auto response = http_.Send(peer_.endpoint(), request);
-  if (!response.ok()) {
-    return absl::UnavailableError(absl::StrCat(
-        "Peer ", peer_.region(), " is unreachable: ", response.status().message(), "."));
+  std::unique_ptr<HttpClient> connection = TakeConnection();
+  auto response = connection->Send(peer_.endpoint(), request, [&turn](uint64_t, uint64_t received) {
+    if (received > 0) turn->reset();
+  });
+  if (*turn != nullptr && connection->has_timed_out()) (*turn)->NoteTimeout();
+  if (!response.ok()) return UnreachablePeer(peer_.region(), response.status());
+  {
+    MutexLock lock(mu_);
+    idle_connections_.push_back(std::move(connection));
   }
   if (response->status != 200) return PeerRefusal(peer_.region(), *response);
   return std::move(response->body);
+}
+
+std::unique_ptr<HttpClient> PeerClient::TakeConnection() {
+  MutexLock lock(mu_);
+  if (idle_connections_.empty()) {
+    return std::make_unique<HttpClient>(
+        "", signal_,
+        HttpClientOptions{.timeout_ms = 45'000,
+                          .stall_timeout_s = 20,
+                          .max_response_bytes = kMaxPeerResponseBytes,
+                          .ca_pem = peer_.ca()});
+  }
+  std::unique_ptr<HttpClient> connection = std::move(idle_connections_.back());
+  idle_connections_.pop_back();
+  return connection;
 }
 
 bool IsAccountNumber(const std::string& text) {

@@ -4,9 +4,12 @@
 #include <boost/json/object.hpp>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "common/crypto/sealing_key.h"
+#include "common/mutex.h"
 #include "control/web/http/http_client.h"
+#include "control/web/http/link.h"
 #include "control/web/http/signature.h"
 #include "metadata/client/record_store.h"
 #include "proto/replication.pb.h"
@@ -18,7 +21,7 @@ inline constexpr char kReplicationWriteUri[] = "/openefs/2026-12-01/replication/
 
 bool IsAccountNumber(const std::string& text);
 
-// Calls block; one thread at a time. Their errors name the peer:
+// Calls block; any thread. Their errors name the peer:
 //   NOT_FOUND            The peer no longer has the snapshot.
 //   FAILED_PRECONDITION  It refuses the call.
 //   UNAVAILABLE          Anything else.
@@ -44,11 +47,18 @@ class PeerClient {
   const pb::EfsPeer& peer() const { return peer_; }
 
  private:
+  std::unique_ptr<HttpClient> TakeConnection();
   absl::StatusOr<std::string> Send(const char* method, const char* uri, std::string body);
 
   const pb::EfsPeer peer_;
   const Credentials credentials_;
-  HttpClient http_;
+  const std::shared_ptr<StopSignal> signal_;
+  // A request holds one of the peer's threads until its answer begins, so only a few may wait for
+  // one.
+  Link unanswered_;
+
+  Mutex mu_;
+  std::vector<std::unique_ptr<HttpClient>> idle_connections_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace openefs::control

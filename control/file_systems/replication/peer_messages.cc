@@ -2,6 +2,10 @@
 
 #include <google/protobuf/io/coded_stream.h>
 
+#include <algorithm>
+#include <functional>
+
+#include "common/assign_or_return.h"
 #include "common/shards.h"
 #include "control/core/resources/access_rules.h"
 #include "control/file_systems/replication/configuration.h"
@@ -53,6 +57,13 @@ bool HasFewFields(CodedInputStream& input, uint32_t max_fields, uint32_t nested)
   return true;
 }
 
+bool Advances(const pb::ChangeBatch& batch) {
+  const auto& starts = batch.starts();
+  if (starts.empty()) return batch.last() || batch.next() > batch.after();
+  return starts[0] == batch.after() && (batch.last() || starts.size() > 1) &&
+         std::ranges::adjacent_find(starts, std::greater_equal()) == starts.end();
+}
+
 }  // namespace
 
 absl::Status OutdatedPeer(const std::string& side) {
@@ -93,13 +104,19 @@ absl::StatusOr<pb::SyncOffer> ParseSyncOffer(const std::string& bytes) {
 }
 
 absl::StatusOr<pb::ChangeBatch> ParseSyncBatch(const std::string& bytes, const std::string& after) {
+  OPENEFS_ASSIGN_OR_RETURN(pb::ChangeBatch batch, ParseBatchStarts(bytes, after));
+  if (!batch.starts().empty()) return MalformedByPeer("batch");
+  return batch;
+}
+
+absl::StatusOr<pb::ChangeBatch> ParseBatchStarts(const std::string& bytes,
+                                                 const std::string& after) {
   if (bytes.size() > kMaxPeerResponseBytes) return MalformedByPeer("batch");
   CodedInputStream input(reinterpret_cast<const uint8_t*>(bytes.data()),
                          static_cast<int>(bytes.size()));
   pb::ChangeBatch batch;
   if (!HasFewFields(input, 2 * kSyncBatchRows, pb::ChangeBatch::kRowsFieldNumber) ||
-      !batch.ParseFromString(bytes) || batch.after() != after ||
-      (!batch.last() && batch.next() <= after)) {
+      !batch.ParseFromString(bytes) || batch.after() != after || !Advances(batch)) {
     return MalformedByPeer("batch");
   }
   return batch;

@@ -22,7 +22,7 @@
 namespace openefs::control {
 namespace {
 
-// A step holds two batches here, and one of the 16 threads of the peer's API server.
+// A step holds up to three of the 16 threads of the peer's API server (peer_client.cc).
 constexpr size_t kStepsPerPeer = 4;
 constexpr int64_t kFirstStepRetryMs = 500;
 constexpr int64_t kMaxStepRetryMs = 10'000;
@@ -42,7 +42,7 @@ absl::StatusOr<CallSource> ConnectOverHttps(const RootKeyPtr& root_key,
 }
 
 absl::Status StepOf(const ReplicationServices& services, const ConnectToPeer& connect,
-                    const pb::EfsReplication& replication) {
+                    const pb::EfsReplication& replication, bool concurrent) {
   absl::StatusOr<CallSource> peer;
   const auto call_source = [&](const pb::PeerRequest& request) -> absl::StatusOr<std::string> {
     if (request.replication() != replication.id())
@@ -55,8 +55,8 @@ absl::Status StepOf(const ReplicationServices& services, const ConnectToPeer& co
     if (!peer.ok()) return peer.status();
     return (*peer)(request);
   };
-  return RunDestinationStep(services, replication.account(), replication.file_system(),
-                            call_source);
+  return RunDestinationStep(services, replication.account(), replication.file_system(), call_source,
+                            concurrent && !replication.peer().empty());
 }
 
 absl::StatusOr<Requeue> AfterReplicationStep(JobContext& context,
@@ -118,7 +118,7 @@ class ReplicateJob final : public QueuedJob {
       const ReplicationServices services{context.metadata,       context.blobs,  find_home,
                                          context.clock,          context.signal, context.cluster,
                                          SurveyDisksFor(context)};
-      const auto run = [&] { return StepOf(services, connect, replication); };
+      const auto run = [&] { return StepOf(services, connect, replication, context.concurrent); };
       JobGuard guard(metadata::RecordStore(&context.metadata, context.signal), job,
                      replication.file_system());
       // A replica whose syncs have stopped can still fail over.

@@ -81,16 +81,19 @@ class SyncSource {
       return SupersededSync();
     const auto context = services_.WithDataOf(owner_);
     if (!context.ok()) return context.status();
-    const auto batch = ReadChanges(*context, {.shard = request.shard(),
-                                              .from = current().from(),
-                                              .to = current().to(),
-                                              .after = request.after(),
-                                              .max_rows = kSyncBatchRows,
-                                              .max_data_bytes = kSyncBatchDataBytes,
-                                              .from_id = offer.base(),
-                                              .to_id = offer.snapshot().id(),
-                                              .allow_lost = request.allow_lost(),
-                                              .retry = request.retry()});
+    const ChangeRange range{.shard = request.shard(),
+                            .from = current().from(),
+                            .to = current().to(),
+                            .after = request.after(),
+                            .max_rows = kSyncBatchRows,
+                            .max_data_bytes = kSyncBatchDataBytes,
+                            .from_id = offer.base(),
+                            .to_id = offer.snapshot().id(),
+                            .allow_lost = request.allow_lost(),
+                            .retry = request.retry()};
+    const auto starts = static_cast<int>(std::min(request.list_starts(), kMostBatchStarts));
+    const auto batch =
+        starts == 0 ? ReadChanges(*context, range) : ListBatchStarts(*context, range, starts);
     if (!batch.ok()) return batch.status();
     return batch->SerializeAsString();
   }

@@ -207,4 +207,23 @@ absl::StatusOr<pb::ChangeBatch> ReadChanges(const TransferContext& context,
   return batch;
 }
 
+absl::StatusOr<pb::ChangeBatch> ListBatchStarts(const TransferContext& context, ChangeRange range,
+                                                int count) {
+  if (range.shard >= ShardCount(context.fs))
+    return absl::InvalidArgumentError("the file system has no such shard");
+  pb::ChangeBatch list;
+  list.set_format(metadata::kChangeFormat);
+  list.set_after(range.after);
+  list.add_starts(range.after);
+  for (uint64_t keys = 0; list.starts_size() < count && keys < metadata::kMaxChangeRows;) {
+    OPENEFS_ASSIGN_OR_RETURN(pb::DiffResult page, ReadDiffPage(context, range));
+    keys += page.examined_keys();
+    OPENEFS_ASSIGN_OR_RETURN(page, AddRetriedRows(context, range, std::move(page)));
+    list.set_last(page.last());
+    if (page.last()) break;
+    list.add_starts(range.after = page.next());
+  }
+  return list;
+}
+
 }  // namespace openefs::control

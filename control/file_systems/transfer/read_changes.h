@@ -36,4 +36,9 @@ struct ChangeRange {
 absl::StatusOr<pb::ChangeBatch> ReadChanges(const TransferContext& context,
                                             const ChangeRange& range);
 
+// Where up to `count` batches from `range.after` on begin, as ChangeBatch.starts. It reads no file
+// data. ReadChanges may end a batch elsewhere if the file system's snapshots have changed since.
+absl::StatusOr<pb::ChangeBatch> ListBatchStarts(const TransferContext& context, ChangeRange range,
+                                                int count);
+
 }  // namespace openefs::control

@@ -208,7 +208,8 @@ absl::StatusOr<std::vector<ShardPosition>> Transfer::Positions() const {
   return positions;
 }
 
-absl::Status Transfer::Write(uint32_t shard, pb::ChangeBatch batch) const {
+absl::Status Transfer::Write(uint32_t shard, pb::ChangeBatch batch,
+                             const std::function<absl::Status()>& await_turn) const {
   if (shard >= ShardCount(context_.fs))
     return absl::InvalidArgumentError("the change stream has more shards than the file system");
   const auto read = StepShard(context_, shard, ReadTransferOperation());
@@ -218,7 +219,7 @@ absl::Status Transfer::Write(uint32_t shard, pb::ChangeBatch batch) const {
   if (state.phase() < pb::TransferState::RECEIVING)
     return absl::UnavailableError("the transfer is not prepared");
   if (state.phase() > pb::TransferState::RECEIVING) return absl::OkStatus();
-  return WriteChanges(context_, ShardId(context_.fs, shard), *read, std::move(batch));
+  return WriteChanges(context_, ShardId(context_.fs, shard), *read, std::move(batch), await_turn);
 }
 
 absl::StatusOr<pb::LostData> Transfer::Lost() const {

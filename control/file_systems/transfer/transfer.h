@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -60,8 +61,10 @@ class Transfer {
   absl::StatusOr<std::vector<ShardPosition>> Positions() const;
 
   // Validates the batch, stores its data under the file system's key and applies it. The batch must
-  // not begin behind the shard's position; rows up to there are skipped.
-  absl::Status Write(uint32_t shard, pb::ChangeBatch batch) const;
+  // not begin behind the shard's position; rows up to there are skipped. With `await_turn`, that
+  // must hold only once it has returned, and data is stored meanwhile.
+  absl::Status Write(uint32_t shard, pb::ChangeBatch batch,
+                     const std::function<absl::Status()>& await_turn = nullptr) const;
 
   // The lost extents that were written so far.
   absl::StatusOr<pb::LostData> Lost() const;

@@ -115,6 +115,8 @@ absl::Status StoreExtents(const TransferContext& context, FileSystemId shard, bo
     MoveIntoObjects(placement.standard_is_short ? 0 : kLeastObjectBytes, &large, &blobs);
     if (!placement.standard_has_room) MoveIntoObjects(0, &small, &blobs);
   }
+  // Objects wait for room on the link to the bucket instead.
+  const size_t window = blobs.size() + kTransferBlobWindow;
   if (!blobs.empty()) OPENEFS_RETURN_IF_ERROR(CheckTakesRows(context, shard, apply->number()));
   MoveIntoBlobs(large, /*packs=*/false, &blobs);
   MoveIntoBlobs(small, placement.standard_has_room, &blobs);
@@ -136,14 +138,15 @@ absl::Status StoreExtents(const TransferContext& context, FileSystemId shard, bo
     }
     return absl::OkStatus();
   };
-  return RunWindowed<datastore::WrittenBlob>(context.signal, blobs.size(), kTransferBlobWindow,
-                                             start, finish);
+  return RunWindowed<datastore::WrittenBlob>(context.signal, blobs.size(), window, start, finish);
 }
 
 absl::Status ApplyToShard(const TransferContext& context, FileSystemId shard, bool takes_packs,
+                          const std::function<absl::Status()>& await_turn,
                           pb::Operation* operation) {
   pb::ApplyRows& apply = *operation->mutable_apply_rows();
   OPENEFS_RETURN_IF_ERROR(StoreExtents(context, shard, takes_packs, &apply));
+  if (await_turn) OPENEFS_RETURN_IF_ERROR(await_turn());
   while (true) {  // ends: every entry applies rows or counts extents
     const auto result = CallShard(context.metadata, context.signal, shard, *operation);
     if (!result.ok()) return result.status();
@@ -156,7 +159,8 @@ absl::Status ApplyToShard(const TransferContext& context, FileSystemId shard, bo
 }  // namespace
 
 absl::Status WriteChanges(const TransferContext& context, FileSystemId shard,
-                          const pb::TransferResult& transfer, pb::ChangeBatch batch) {
+                          const pb::TransferResult& transfer, pb::ChangeBatch batch,
+                          const std::function<absl::Status()>& await_turn) {
   const pb::TransferState& state = transfer.state();
   OPENEFS_RETURN_IF_ERROR(metadata::CheckChangeBatch(shard, batch));
   pb::Operation operation;
@@ -170,7 +174,8 @@ absl::Status WriteChanges(const TransferContext& context, FileSystemId shard,
     const size_t row_bytes =
         row.value().size() + (row.data().size() > kInlineBytes ? 0 : row.data().size());
     if (apply.rows_size() == metadata::kMaxAppliedRows || bytes + row_bytes > kAppliedBytes) {
-      OPENEFS_RETURN_IF_ERROR(ApplyToShard(context, shard, transfer.takes_packs(), &operation));
+      OPENEFS_RETURN_IF_ERROR(
+          ApplyToShard(context, shard, transfer.takes_packs(), await_turn, &operation));
       apply.set_after(apply.next());
       apply.clear_rows();
       bytes = 0;
@@ -182,7 +187,7 @@ absl::Status WriteChanges(const TransferContext& context, FileSystemId shard,
   }
   apply.set_next(batch.next());
   apply.set_last(batch.last());
-  return ApplyToShard(context, shard, transfer.takes_packs(), &operation);
+  return ApplyToShard(context, shard, transfer.takes_packs(), await_turn, &operation);
 }
 
 }  // namespace openefs::control

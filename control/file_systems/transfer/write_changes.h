@@ -1,6 +1,8 @@
 // Applies one batch of a change stream to a shard. Callers use Transfer::Write.
 #pragma once
 
+#include <functional>
+
 #include "absl/status/status.h"
 #include "control/file_systems/transfer/transfer_context.h"
 #include "proto/changes.pb.h"
@@ -11,6 +13,7 @@ namespace openefs::control {
 // needs no more metadata than its source. Blobs that an error leaves behind are removed by
 // reconciliation.
 absl::Status WriteChanges(const TransferContext& context, FileSystemId shard,
-                          const pb::TransferResult& transfer, pb::ChangeBatch batch);
+                          const pb::TransferResult& transfer, pb::ChangeBatch batch,
+                          const std::function<absl::Status()>& await_turn);
 
 }  // namespace openefs::control

@@ -2,6 +2,7 @@
 
 #include <curl/curl.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -43,6 +44,21 @@ size_t TakeBytes(const char* bytes, size_t, size_t count, void* answer) {
   return count;
 }
 
+struct Progress {
+  const StopSignal& signal;
+  const HttpClient::OnProgress& listener;
+  curl_off_t sent = 0;
+  curl_off_t received = 0;
+};
+
+// The counts begin anew if libcurl repeats a request on a fresh connection.
+int TellProgress(void* state, curl_off_t, curl_off_t received, curl_off_t, curl_off_t sent) {
+  Progress& progress = *static_cast<Progress*>(state);
+  progress.listener(std::max<curl_off_t>(sent - std::exchange(progress.sent, sent), 0),
+                    std::max<curl_off_t>(received - std::exchange(progress.received, received), 0));
+  return progress.signal.Stopped() ? 1 : 0;
+}
+
 Fields FieldsOf(const HttpRequest& request) {
   curl_slist* fields = curl_slist_append(nullptr, "Expect:");  // saves large bodies a round trip
   for (const auto& [name, value] : request.headers) {
@@ -64,8 +80,8 @@ HttpClient::HttpClient(std::string authorities, std::shared_ptr<StopSignal> sign
 
 HttpClient::~HttpClient() { curl_easy_cleanup(curl_); }
 
-absl::StatusOr<HttpResponse> HttpClient::Send(const std::string& origin,
-                                              const HttpRequest& request) {
+absl::StatusOr<HttpResponse> HttpClient::Send(const std::string& origin, const HttpRequest& request,
+                                              const OnProgress& on_progress) {
   const std::string url = origin + request.target;
   const Fields fields = FieldsOf(request);
   HttpResponse answer;
@@ -91,10 +107,17 @@ absl::StatusOr<HttpResponse> HttpClient::Send(const std::string& origin,
   curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_TIME, static_cast<long>(options_.stall_timeout_s));
   curl_easy_setopt(curl_, CURLOPT_BUFFERSIZE, 256L << 10);
   EndTransferOnStop(curl_, signal_.get());
+  Progress progress{*signal_, on_progress};
+  if (on_progress) {
+    curl_easy_setopt(curl_, CURLOPT_XFERINFOFUNCTION, &TellProgress);
+    curl_easy_setopt(curl_, CURLOPT_XFERINFODATA, &progress);
+  }
   curl_easy_setopt(curl_, CURLOPT_WRITEFUNCTION, &TakeBytes);
   curl_easy_setopt(curl_, CURLOPT_WRITEDATA, &body);
   curl_easy_setopt(curl_, CURLOPT_ERRORBUFFER, error);
   const CURLcode code = curl_easy_perform(curl_);
+  curl_easy_setopt(curl_, CURLOPT_NOPROGRESS, 1L);  // the handle outlives `progress`
+  has_timed_out_ = code == CURLE_OPERATION_TIMEDOUT;
   if (code == CURLE_WRITE_ERROR) {
     return absl::UnavailableError(absl::StrCat("the response exceeds ", body.max_bytes, " bytes"));
   }

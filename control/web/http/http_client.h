@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -33,13 +34,20 @@ class HttpClient {
   // Sends `request` as it is to `origin` ("https://host:port"), and gives the answer, whatever its
   // status. Header names are in lower case. UNAVAILABLE: there was none in time, or
   // it was too large; why, in one line. Blocks.
-  absl::StatusOr<HttpResponse> Send(const std::string& origin, const HttpRequest& request);
+  // `on_progress` hears how many more bytes of the two bodies have moved.
+  using OnProgress = std::function<void(uint64_t sent, uint64_t received)>;
+  absl::StatusOr<HttpResponse> Send(const std::string& origin, const HttpRequest& request,
+                                    const OnProgress& on_progress = nullptr);
+
+  // Whether the last request has failed for lack of time.
+  bool has_timed_out() const { return has_timed_out_; }
 
  private:
   const std::string authorities_;
   const std::shared_ptr<StopSignal> signal_;
   const HttpClientOptions options_;
   void* const curl_;
+  bool has_timed_out_ = false;
 };
 
 }  // namespace openefs::control

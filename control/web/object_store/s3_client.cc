@@ -16,7 +16,6 @@
 #include "common/random.h"
 #include "common/text.h"
 #include "control/web/http/xml_fields.h"
-#include "control/web/object_store/object_store.h"
 
 namespace openefs::control {
 namespace {
@@ -26,6 +25,28 @@ constexpr int kS3Attempts = 6;
 // Amazon needs two at most: to the region, and to a facility within it.
 constexpr int kMaxS3Redirects = 5;
 constexpr size_t kMaxS3MessageBytes = 300;
+
+// A job's connection must carry 0.5 MiB/s for a second object to begin, and 1 MiB/s for a second
+// pack. A request then takes at most twice the horizon.
+constexpr LinkLimits kLinkOfJobs{.least_bytes = 8 << 20, .horizon_ms = 16'000};
+constexpr LinkLimits kLinkOfClients{.least_bytes = 16 << 20, .horizon_ms = 8'000};
+// A refusal frees an NFS client's slot.
+constexpr int64_t kClientsWaitForLinkMs = 4'000;
+// Shorter requests never wait: probes and marks must not queue behind data.
+constexpr size_t kLeastWaitingBytes = 16 << 10;
+
+std::shared_ptr<Link> LinkTo(const std::string& endpoint, const char* direction,
+                             const S3Patience& patience) {
+  if (!patience.is_for_clients) return Link::Named(absl::StrCat(direction, endpoint), kLinkOfJobs);
+  return Link::Named(absl::StrCat("clients' ", direction, endpoint), kLinkOfClients);
+}
+
+bool IsThrottling(const HttpResponse& response) {
+  if (response.status < 400 || response.status == 404) return false;
+  const std::string code = XmlFields(response.body).First("/Error/Code");
+  return response.status == 503 || response.status == 504 || response.status == 429 ||
+         response.status == 408 || code == "SlowDown" || code == "RequestTimeout";
+}
 
 bool IsExpiredToken(const std::string& code) {
   return code == "ExpiredToken" || code == "TokenRefreshRequired";
@@ -120,6 +141,8 @@ absl::StatusOr<std::unique_ptr<S3Client>> S3Client::Make(S3Options options,
 S3Client::S3Client(S3Options options, S3Address address, std::shared_ptr<StopSignal> signal)
     : options_(std::move(options)),
       signal_(std::move(signal)),
+      uploads_(LinkTo(address.endpoint, "uploads to ", options_.patience)),
+      downloads_(LinkTo(address.endpoint, "downloads from ", options_.patience)),
       address_(std::move(address)),
       machine_role_(signal_) {}
 
@@ -127,12 +150,24 @@ S3Client::S3Client(S3Options options, S3Address address, std::shared_ptr<StopSig
 absl::StatusOr<HttpResponse> S3Client::Send(S3Request request) {
   AddS3Checksums(request);
   Backoff backoff(options_.first_backoff_ms, options_.first_backoff_ms << kS3Attempts);
-  const int64_t last_ms = SystemClock::Get()->MonotonicMs() + options_.patience.retry_ms;
+  const Clock& clock = *SystemClock::Get();
+  int64_t last_ms = clock.MonotonicMs() + options_.patience.retry_ms;
+  const size_t bytes = std::max(request.body.size(), request.expected_bytes);
+  const auto send = [&]() -> absl::StatusOr<HttpResponse> {
+    const int64_t began_ms = clock.MonotonicMs();
+    Link& link = request.expected_bytes > 0 ? *downloads_ : *uploads_;
+    OPENEFS_ASSIGN_OR_RETURN(
+        const std::unique_ptr<Link::Turn> turn,
+        link.Begin(bytes < kLeastWaitingBytes ? 0 : bytes,
+                   options_.patience.is_for_clients ? kClientsWaitForLinkMs : INT64_MAX, *signal_));
+    last_ms += clock.MonotonicMs() - began_ms;
+    return SendFollowingRedirects(request, *turn);
+  };
   for (int attempt = 1;; ++attempt) {
-    absl::StatusOr<HttpResponse> response = SendFollowingRedirects(request);
-    if (response.ok()) return response;
+    absl::StatusOr<HttpResponse> response = send();
+    if (response.ok() || IsLinkBusy(response.status())) return response;
     if (!absl::IsUnavailable(response.status()) || attempt == kS3Attempts ||
-        SystemClock::Get()->MonotonicMs() > last_ms) {
+        clock.MonotonicMs() > last_ms) {
       const S3Url url = address().UrlOf(request.name, "");
       const absl::Status error(response.status().code(),
                                absl::StrCat(request.method, " ", url.origin, url.target, ": ",
@@ -149,11 +184,17 @@ absl::StatusOr<HttpResponse> S3Client::Send(S3Request request) {
 absl::StatusOr<std::string> S3Client::GetRange(const std::string& name, const std::string& query,
                                                uint64_t offset, size_t length) {
   const std::string range = absl::StrCat("bytes=", offset, "-", offset + length - 1);
-  OPENEFS_ASSIGN_OR_RETURN(HttpResponse response, Send({"GET", name, query, {{"range", range}}}));
+  const size_t expected_bytes = length < kMaxObjectBytes ? length : 0;  // all of a small object
+  OPENEFS_ASSIGN_OR_RETURN(HttpResponse response,
+                           Send({"GET", name, query, {{"range", range}}, "", expected_bytes}));
   if (response.status == 416) return std::string();
   if (response.status != 206) response.body.erase(0, offset);  // the server ignored the range
   response.body.resize(std::min(length, response.body.size()));
   return std::move(response.body);
+}
+
+uint64_t S3Client::WindowBytes(ObjectStore::Direction direction) const {
+  return (direction == ObjectStore::Direction::kUpload ? uploads_ : downloads_)->WindowBytes();
 }
 
 S3Address S3Client::address() const {
@@ -166,11 +207,12 @@ absl::Status S3Client::MalformedListing() const {
 }
 
 // A bucket's region is remembered. A Location holds for one request only.
-absl::StatusOr<HttpResponse> S3Client::SendFollowingRedirects(S3Request& request) {
+absl::StatusOr<HttpResponse> S3Client::SendFollowingRedirects(S3Request& request,
+                                                              Link::Turn& turn) {
   S3Address bucket = address();
   S3Url url = bucket.UrlOf(request.name, request.query);
   for (int redirects = 0; redirects <= kMaxS3Redirects; ++redirects) {
-    OPENEFS_ASSIGN_OR_RETURN(HttpResponse response, SignAndSend(request, url, bucket.region));
+    OPENEFS_ASSIGN_OR_RETURN(HttpResponse response, SignAndSend(request, url, bucket.region, turn));
     if (IsS3Success(request, response)) return response;
     const std::string location = S3Header(response.headers, "location");
     if (bucket.MoveToRegion(ExpectedS3Region(response))) {
@@ -189,7 +231,7 @@ absl::StatusOr<HttpResponse> S3Client::SendFollowingRedirects(S3Request& request
 }
 
 absl::StatusOr<HttpResponse> S3Client::SignAndSend(S3Request& request, const S3Url& url,
-                                                   const std::string& region) {
+                                                   const std::string& region, Link::Turn& turn) {
   const absl::StatusOr<Credentials> credentials = CurrentCredentials();
   if (!credentials.ok()) return absl::UnavailableError(credentials.status().message());
   HttpRequest http;
@@ -201,8 +243,12 @@ absl::StatusOr<HttpResponse> S3Client::SignAndSend(S3Request& request, const S3U
   Sign(*credentials, region, "s3", SystemClock::Get()->WallMs() / 1'000, &http);
   if (http.method == "PUT" && http.body.empty()) http.headers.emplace_back("content-length", "0");
   std::unique_ptr<HttpClient> connection = TakeConnection();
-  absl::StatusOr<HttpResponse> response = connection->Send(url.origin, http);
+  absl::StatusOr<HttpResponse> response = connection->Send(
+      url.origin, http,
+      [&turn](uint64_t sent, uint64_t received) { turn.NoteMoved(sent + received); });
   request.body.swap(http.body);
+  if (!response.ok() || IsThrottling(*response)) turn.NoteCongestion();
+  if (connection->has_timed_out()) turn.NoteTimeout();
   const bool has_expired = response.ok() && response->status / 100 == 4 &&
                            IsExpiredToken(XmlFields(response->body).First("/Error/Code"));
   MutexLock lock(mu_);

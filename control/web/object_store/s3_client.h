@@ -1,4 +1,5 @@
-// Signed requests to one S3 bucket, with checksums, redirects and retries.
+// Signed requests to one S3 bucket, with checksums, redirects and retries. Those that carry data
+// wait for room on the link (control/web/http/link.h), which all clients of a server share.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +12,10 @@
 #include "common/stop_signal.h"
 #include "control/web/http/http_client.h"
 #include "control/web/http/instance_credentials.h"
+#include "control/web/http/link.h"
 #include "control/web/http/signature.h"
 #include "control/web/http/uri.h"
+#include "control/web/object_store/object_store.h"
 #include "control/web/object_store/s3_address.h"
 
 namespace openefs::control {
@@ -25,6 +28,9 @@ struct S3Patience {
   int64_t stall_s = 60;          // without any bytes in either direction
   // Lets a pack pass a link of 1 Mbit/s. A dead connection stalls much earlier.
   int64_t request_ms = int64_t{15} * 60'000;
+  // NFS clients wait for the requests. These then have windows of their own, so that they never
+  // queue behind a job's, and give up soon if those are full.
+  bool is_for_clients = false;
 };
 
 struct S3Options {
@@ -45,6 +51,7 @@ struct S3Request {
   std::string query = {};  // encoded
   Pairs headers = {};
   std::string body = {};
+  size_t expected_bytes = 0;  // of the response's body; 0: few, or unknown
 };
 
 // Calls block; any thread. Errors are those of ObjectStore.
@@ -62,20 +69,25 @@ class S3Client {
   absl::StatusOr<std::string> GetRange(const std::string& name, const std::string& query,
                                        uint64_t offset, size_t length);
 
+  // As ObjectStore::WindowBytes.
+  uint64_t WindowBytes(ObjectStore::Direction direction) const;
+
   S3Address address() const;
   absl::Status MalformedListing() const;
 
  private:
   S3Client(S3Options options, S3Address address, std::shared_ptr<StopSignal> signal);
 
-  absl::StatusOr<HttpResponse> SendFollowingRedirects(S3Request& request);
+  absl::StatusOr<HttpResponse> SendFollowingRedirects(S3Request& request, Link::Turn& turn);
   absl::StatusOr<HttpResponse> SignAndSend(S3Request& request, const S3Url& url,
-                                           const std::string& region);
+                                           const std::string& region, Link::Turn& turn);
   absl::StatusOr<Credentials> CurrentCredentials();
   std::unique_ptr<HttpClient> TakeConnection();
 
   const S3Options options_;
   const std::shared_ptr<StopSignal> signal_;
+  const std::shared_ptr<Link> uploads_;
+  const std::shared_ptr<Link> downloads_;
 
   mutable Mutex mu_;
   S3Address address_ ABSL_GUARDED_BY(mu_);  // follows the server to the bucket's region

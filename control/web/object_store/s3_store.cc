@@ -84,6 +84,8 @@ class S3Store final : public ObjectStore {
     return !ExpiresOldVersions(ReadLifecycleRules().value_or(""), prefix_ + prefix);
   }
 
+  uint64_t WindowBytes(Direction direction) override { return client_->WindowBytes(direction); }
+
   // Names no version, so a versioned bucket keeps the data and Object Lock permits the request.
   absl::Status Delete(const std::string& name) override {
     const absl::Status status = client_->Send({"DELETE", name}).status();

@@ -116,6 +116,8 @@ class PastS3Store final : public ObjectStore {
     return absl::OkStatus();
   }
 
+  uint64_t WindowBytes(Direction direction) override { return client_->WindowBytes(direction); }
+
  private:
   static absl::Status Refuse() {
     return absl::PermissionDeniedError("a past state of a bucket is read-only");

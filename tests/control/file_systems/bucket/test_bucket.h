@@ -28,6 +28,7 @@ struct TestBucket {
   std::set<std::string> archived;
   std::function<void(const std::string& name)> before_put = [](const auto&) {};
   std::function<void(const std::string& name)> after_put = [](const auto&) {};  // holds `mu`
+  std::function<void(const std::string& name)> before_delete = [](const auto&) {};
   int data_gets = 0;
   int data_puts = 0;
   absl::StatusOr<std::string> expiry = "";
@@ -84,6 +85,7 @@ struct TestBucket {
       return bucket_.expiry;
     }
     absl::Status Delete(const std::string& name) override {
+      bucket_.before_delete(name);
       MutexLock lock(bucket_.mu);
       if (bucket_.failure.ok()) bucket_.objects.erase(name);
       return bucket_.failure;

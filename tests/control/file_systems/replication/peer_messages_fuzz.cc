@@ -20,5 +20,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto batch = control::ParseSyncBatch(bytes, ""); batch.ok()) {
     OPENEFS_CHECK(static_cast<uint32_t>(batch->rows_size()) <= 2 * control::kSyncBatchRows);
   }
+  if (const auto list = control::ParseBatchStarts(bytes, ""); list.ok())
+    OPENEFS_CHECK(list->starts_size() != 1 || list->last());
   return 0;
 }
