@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <future>
 #include <memory>
 #include <thread>
 
@@ -27,6 +26,7 @@
 #include "control/health/status/record_check.h"
 #include "host/connection/cluster_connection.h"
 #include "host/connection/remote_blobs.h"
+#include "host/recovery/check_nodes.h"
 #include "metadata/client/record_store.h"
 #include "metadata/service/offline_check.h"
 #include "proto/metadata.pb.h"
@@ -41,8 +41,6 @@ constexpr int kNotChecked = 2;
 
 constexpr int64_t kCallTimeoutMs = 5'000;
 constexpr int64_t kPollMs = 500;
-// A node that does not answer for so many questions in a row is given up.
-constexpr int kMaxSilentPolls = 20;
 
 // Of an offline check. It leaves room on the scratch disk for the host's other roles.
 constexpr uint64_t kScratchReserveBytes = uint64_t{512} << 20;
@@ -146,48 +144,6 @@ int CheckOffline(const FsckOptions& options) {
   return outcome.code();
 }
 
-template <typename Reply>
-absl::StatusOr<Reply> Ask(calls::Channel& channel, calls::Method method, std::string header) {
-  auto promise = std::make_shared<std::promise<absl::StatusOr<calls::Message>>>();
-  auto answer = promise->get_future();
-  channel.Call(
-      method, {std::move(header), {}}, kCallTimeoutMs,
-      [promise](absl::StatusOr<calls::Message> reply) { promise->set_value(std::move(reply)); });
-  const absl::StatusOr<calls::Message> message = answer.get();
-  if (!message.ok()) return message.status();
-  Reply reply;
-  if (!reply.ParseFromString(message->header)) {
-    return absl::InternalError("malformed reply");
-  }
-  return reply;
-}
-
-absl::StatusOr<pb::StoreCheckStatus> AskCheck(calls::Channel& channel, GroupId group, uint64_t id) {
-  pb::StoreCheckRequest request;
-  request.set_group(group);
-  request.set_id(id);
-  return Ask<pb::StoreCheckStatus>(channel, calls::Method::kMetadataCheck,
-                                   request.SerializeAsString());
-}
-
-// Begins a check and waits for its end, however long that takes.
-absl::StatusOr<pb::StoreCheckStatus> RunCheck(calls::Channel& channel, GroupId group) {
-  absl::StatusOr<pb::StoreCheckStatus> status = AskCheck(channel, group, 0);
-  if (!status.ok()) return status;
-  const uint64_t id = status->id();
-  int silent = 0;
-  while (!status.ok() || status->running()) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(kPollMs));
-    status = AskCheck(channel, group, id);
-    if (status.ok()) {
-      silent = 0;
-    } else if (absl::IsNotFound(status.status()) || ++silent == kMaxSilentPolls) {
-      return status;
-    }
-  }
-  return status;
-}
-
 metadata::CheckReport ToReport(const pb::StoreCheckStatus& status) {
   metadata::CheckReport report;
   report.applied_index = status.applied_index();
@@ -206,22 +162,6 @@ metadata::CheckReport ToReport(const pb::StoreCheckStatus& status) {
   report.problem_count = status.problem_count();
   report.problems.assign(status.problems().begin(), status.problems().end());
   return report;
-}
-
-void CheckNode(NodeId node, calls::Channel& channel, Outcome* outcome) {
-  const std::string name = absl::StrCat("node ", node);
-  const absl::StatusOr<pb::MetadataNodeStatus> groups =
-      Ask<pb::MetadataNodeStatus>(channel, calls::Method::kMetadataStatus, "");
-  if (!groups.ok()) return outcome->NotChecked(name, groups.status());
-  for (const auto& group : groups->groups()) {
-    const std::string what = absl::StrCat(name, " group ", group.group());
-    const absl::StatusOr<pb::StoreCheckStatus> status = RunCheck(channel, group.group());
-    if (status.ok()) {
-      outcome->Report(what, ToReport(*status));
-    } else {
-      outcome->NotChecked(what, status.status());
-    }
-  }
 }
 
 // What the EFS API has written down, which all metadata nodes have alike.
@@ -254,17 +194,19 @@ int CheckLive(const FsckOptions& options) {
     return kNotChecked;
   }
   Outcome outcome;
-  bool found = false;
   std::map<NodeId, std::string> configured;
   for (const RoleAddress& node : cluster->metadata_nodes) configured[node.node_id] = node.address;
   control::MetadataNodes nodes(configured, cluster->security);
   AwaitConnections(nodes);
+  std::map<NodeId, calls::Caller*> chosen;
   for (const auto& [node, address] : nodes.addresses()) {
-    if (options.node != 0 && options.node != node) continue;
-    found = true;
-    CheckNode(node, *nodes.ChannelTo(node), &outcome);
+    if (options.node == 0 || options.node == node) chosen[node] = nodes.ChannelTo(node);
   }
-  if (!found) {
+  CheckMetadataNodes(chosen, [&outcome](const std::string& what, const auto& status) {
+    if (!status.ok()) return outcome.NotChecked(what, status.status());
+    outcome.Report(what, ToReport(*status));
+  });
+  if (chosen.empty()) {
     outcome.NotChecked(absl::StrCat("node ", options.node),
                        absl::NotFoundError("there is no such metadata node"));
   }

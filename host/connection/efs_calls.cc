@@ -193,15 +193,16 @@ absl::StatusOr<json::array> EfsCalls::List(const std::string& action, const std:
 
 absl::StatusOr<std::string> EfsCalls::FindFileSystem(const std::string& id_or_name) {
   if (absl::StartsWith(id_or_name, "fs-")) return id_or_name;
-  const auto all = List("DescribeFileSystems", "FileSystems", {});
-  if (!all.ok()) return all.status();
   std::vector<std::string> ids;
-  for (const json::value& each : *all) {
-    const json::value* name = each.as_object().if_contains("Name");
-    if (name != nullptr && ToText(*name) == id_or_name) {
-      ids.push_back(ToText(each.at("FileSystemId")));
-    }
-  }
+  const auto is_the_name = [&](const pb::EfsTag& tag) {
+    return tag.key() == "Name" && tag.value() == id_or_name;
+  };
+  // DescribeFileSystems would also read each one's meter and key.
+  OPENEFS_RETURN_IF_ERROR(control::ForEachParsedRecord<pb::EfsFileSystem>(
+      records_, efs_keys::FileSystems(account_), [&](const pb::EfsFileSystem& each) {
+        if (absl::c_any_of(each.tags(), is_the_name)) ids.push_back(each.id());
+        return absl::OkStatus();
+      }));
   if (ids.size() == 1) return ids.front();
   return absl::NotFoundError(ids.empty()
                                  ? absl::StrCat("there is no file system ", id_or_name)

@@ -13,6 +13,7 @@
 #include "absl/strings/match.h"
 #include "common/ids.h"
 #include "common/mutex.h"
+#include "metadata/cache/read_ahead.h"
 #include "metadata/cache/row_shard.h"
 #include "metadata/cache/versioned_rows.h"
 #include "metadata/kv/changes.h"
@@ -65,7 +66,9 @@ class CleanRows {
  public:
   CleanRows() { SetMaxBytes(kFirstCacheBytes); }
 
-  bool Get(const Generation& generation, absl::string_view key, std::string* value) {
+  bool Get(const Generation& generation, ReadAhead& ahead, absl::string_view key,
+           std::string* value) {
+    if (const std::optional<bool> exists = ahead.Find(key, value)) return *exists;
     Shard& shard = shards_[ShardOf(key)];
     if (MutexLock lock(shard.mu); shard.generation == generation.number) {
       if (const std::optional<RowShard::Value> row = shard.rows.Find(key)) {
@@ -74,6 +77,7 @@ class CleanRows {
       }
     }
     const bool exists = generation.stored->Get(key, value);
+    ahead.NoteLookUp(*generation.stored, key);
     if (MutexLock lock(shard.mu); shard.generation == generation.number) {
       shard.rows.Remember(key, exists ? RowShard::Value(*value) : std::nullopt);
     }
@@ -168,7 +172,8 @@ class CachedSnapshot final : public KvSnapshot {
 
   bool Get(absl::string_view key, std::string* value) const override {
     const Change* const waiting = generation_->waiting.Find(key, writes_);
-    return waiting != nullptr ? CopyValue(*waiting, value) : clean_->Get(*generation_, key, value);
+    if (waiting != nullptr) return CopyValue(*waiting, value);
+    return clean_->Get(*generation_, ahead_, key, value);
   }
   std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
     return ScanBoth(clean_->Scan(*generation_, begin, std::max(begin, end)),
@@ -179,6 +184,7 @@ class CachedSnapshot final : public KvSnapshot {
   const std::shared_ptr<const Generation> generation_;
   const uint64_t writes_;
   CleanRows* const clean_;
+  mutable ReadAhead ahead_;
 };
 
 class RowCache final : public KvEngine {

@@ -83,6 +83,19 @@ class Cluster(unittest.TestCase):
 class LimitsTest(Cluster):
     """On a cluster of its own, since a minute that ends without limits changes the metrics of `filled`."""
 
+    def test_a_name_is_found_without_reading_the_meters_of_other_file_systems(self):
+        def meters_read():
+            return int(re.findall(r'operation_seconds_count{operation="read_meter"} (\d+)', self.scrape())[0])
+
+        def read_by_a_command():
+            before = meters_read()
+            self.say("snapshot list filled")
+            return meters_read() - before
+
+        others = [self.efs.create_file_system()["FileSystemId"] for _ in range(10)]
+        dev.wait(lambda: {each["LifeCycleState"] for each in self.efs.describe_file_systems()["FileSystems"]} == {"available"})
+        self.assertLess(min(read_by_a_command() for _ in range(5)), len(others))  # jobs read meters too
+
     def test_limits_follow_the_cluster_unless_they_are_set(self):
         self.say("fs create limited --no-mount-targets")
         for command, mibps in [("fs list", 0), ("cluster set --throughput-limits on", 100),
