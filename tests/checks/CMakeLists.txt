@@ -28,7 +28,7 @@ if(NOT OPENEFS_SANITIZE)
   set(small ${guests} --set quick)
   check_test("guests: dev" ${small} --target dev --vers 4.2
     build fio names cut_off_reader delegations evicted same_name snapshot_restore spread power_failure)
-  check_test("guests: cluster" ${small} --target cluster by_name metering leased_open frozen_clock)
+  check_test("guests: cluster" ${small} --target cluster by_name metering frozen_clock)
 
   # Too slow for CI. The long run has the first at full size, and the others in its part `defaults`.
   set(scaled ${PROJECT_SOURCE_DIR}/tests/harness/scaled)

@@ -139,6 +139,33 @@ front_end_metrics() {
   if [[ $TARGET == dev ]]; then echo 127.0.0.1:9490; else sed -n 's/^metrics_listen: //p' "$LAB_DIR"/cluster/nodes/frontend-[abc].yaml; fi
 }
 
+# Gives the cluster's front-ends a tunnel port, and writes $LAB_DIR/mount.yaml for a guest's relay.
+prepare_tunnels() {  # PREFERRED_ZONE
+  local zone file control=$LAB_DIR/cluster/nodes/control-a.yaml
+  for zone in a b c; do
+    file=$LAB_DIR/cluster/nodes/frontend-$zone.yaml
+    grep -q ^tunnel_port "$file" && continue
+    echo 'tunnel_port: 2050' >>"$file"
+    { cluster stop "frontend-$zone" && cluster start "frontend-$zone"; } || fault_fail "no tunnel ports"
+  done
+  cluster exec "$OPENEFS" fs ca --config "$control" >"$LAB_DIR/mount-ca.pem" || fault_fail "no CA"
+  cluster exec "$OPENEFS" access create "tunnel-$RANDOM" --once --config "$control" >"$LAB_DIR/mount.key" || fault_fail "no key"
+  cat >"$LAB_DIR/mount.yaml" <<YAML
+front_ends: [{address: ${TARGET_ADDRESSES[0]}, az: az-a}, {address: ${TARGET_ADDRESSES[1]}, az: az-b}, {address: ${TARGET_ADDRESSES[2]}, az: az-c}]
+az: az-$1
+ca: mount-ca.pem
+credentials: mount.key
+state_dir: /run/relay
+YAML
+}
+
+# The opens, locks and kept files of the cluster's first file system whose lines match.
+state_of() {  # PATTERN
+  local listing
+  listing=$(cluster exec "$OPENEFS" fs locks "$(head -n 1 "$LAB_DIR/cluster/file-system")" --config "$LAB_DIR/cluster/nodes/control-a.yaml") || return
+  grep -E "$1" <<<"$listing" || true
+}
+
 # What files refer to, against what data nodes hold, both ways. Status 0: all fragments are there.
 fsck_data() { cluster exec "$OPENEFS" fsck --data --config "$LAB_DIR/cluster/nodes/metadata-b.yaml"; }
 

@@ -178,6 +178,8 @@ guest_boot() {
   local name=$1 dir index tap kernel=(linux.uml)
   [[ -z $GUEST_KERNEL_ROOT ]] ||
     kernel=("LD_LIBRARY_PATH=$GUEST_KERNEL_ROOT/usr/lib/x86_64-linux-gnu" "$GUEST_KERNEL_ROOT/usr/bin/linux.uml")
+  # Since Linux 6.16 a guest's system calls can do without ptrace, which is slower.
+  [[ $GUEST_KERNEL_ROOT != */linux-sid-* ]] || kernel+=(seccomp=auto)
   dir=$(guest_dir "$name")
   index=$(( $(cat "$LAB_DIR/guest-count") + 1 )) tap=tap$index-$LAB_ID
   echo "$index" >"$LAB_DIR/guest-count"

@@ -14,16 +14,6 @@ in_client() { guest_exec client -t 240 "$1"; }
 serving() { in_client "sed -n 's/.*relay.connected .*front_end=10.77.\([123]\).*/\1/p' /run/relay/log | tail -n 1 | tr 123 abc"; }
 start_relay="setsid $OPENEFS relay --config $CONFIG >>/run/relay/log 2>&1 &"
 
-open_tunnel_ports() {
-  local zone file
-  for zone in a b c; do
-    file=$LAB_DIR/cluster/nodes/frontend-$zone.yaml
-    grep -q ^tunnel_port "$file" && continue
-    echo 'tunnel_port: 2050' >>"$file"
-    cluster stop "frontend-$zone" && cluster start "frontend-$zone" || return
-  done
-}
-
 # The host has no package installed, so the guest hides /usr/sbin behind the mount helper for a moment.
 mount_by_fstab() {  # GUEST SOURCE
   guest_kill "$1"
@@ -47,19 +37,10 @@ survive() {  # WHAT COMMAND...
   stall_mark between
 }
 
-open_tunnel_ports || fault_fail "no tunnel ports"
+prepare_tunnels a
 sharded=$(openefs fs create tunnelled --max-io --shards 2 | head -n 1)
 id=$(openefs fs create private | head -n 1)
 [[ $id == fs-* && $sharded == fs-* ]] || fault_fail "no file systems"
-openefs fs ca >"$LAB_DIR/mount-ca.pem" || fault_fail "no CA"
-openefs access create tunnel --once >"$LAB_DIR/mount.key" || fault_fail "no key"
-cat >"$CONFIG" <<YAML
-front_ends: [{address: ${TARGET_ADDRESSES[0]}, az: az-a}, {address: ${TARGET_ADDRESSES[1]}, az: az-b}, {address: ${TARGET_ADDRESSES[2]}, az: az-c}]
-az: az-a
-ca: mount-ca.pem
-credentials: mount.key
-state_dir: /run/relay
-YAML
 
 mount_by_fstab client "$id:/"
 [[ $(serving) == a ]] || fault_fail "the relay does not prefer its own zone"

@@ -65,9 +65,27 @@ def write_all(descriptor, text):
 
 
 @operation
-def opens_sent():
-    with open("/proc/self/mountstats", encoding="ascii") as lines:
-        return {"count": sum(int(words[1]) for words in map(str.split, lines) if words[:1] in (["OPEN:"], ["OPEN_NOATTR:"]))}
+def requests_sent(*names):
+    """Counts those of the mount that has the working directory."""
+    with open("/proc/self/mountstats", encoding="ascii") as statistics:
+        lines = statistics.read().split(f" mounted on {os.path.dirname(os.getcwd())} ")[1].split("\ndevice ")[0].splitlines()
+    return {"count": sum(int(words[1]) for words in map(str.split, lines) if words and words[0][:-1] in names)}
+
+
+@operation
+def as_user(user, name, *arguments):
+    os.setegid(user)
+    os.seteuid(user)
+    try:
+        return OPERATIONS[name](*arguments)
+    finally:
+        os.seteuid(0)
+        os.setegid(0)
+
+
+@operation
+def ask_server():
+    os.statvfs(".")
 
 
 @operation
@@ -152,6 +170,17 @@ def read_held(descriptor, kind):
 
 
 @operation
+def read_direct(descriptor):
+    """Sees what other hosts have written, without a lock."""
+    flags = fcntl.fcntl(descriptor, fcntl.F_GETFL)
+    fcntl.fcntl(descriptor, fcntl.F_SETFL, flags | os.O_DIRECT)
+    try:
+        return contents(descriptor)
+    finally:
+        fcntl.fcntl(descriptor, fcntl.F_SETFL, flags)
+
+
+@operation
 def append_held(descriptor, text):
     os.lseek(descriptor, 0, os.SEEK_END)
     write_all(descriptor, text)
@@ -162,6 +191,20 @@ def append_held(descriptor, text):
 @operation
 def try_lock(descriptor, kind):
     LOCKS[kind](descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+
+
+@operation
+def wait_for_lock(descriptor, kind, shared):
+    LOCKS[kind](descriptor, fcntl.LOCK_SH if shared else fcntl.LOCK_EX)
+
+
+@operation
+def is_locked(name):
+    """Takes no lock. Opening for writing recalls the delegations, under which a host keeps its locks to itself."""
+    with opened(name, os.O_RDWR) as descriptor:
+        os.utime(descriptor)  # returns this host's own delegation
+        found = fcntl.fcntl(descriptor, fcntl.F_GETLK, struct.pack("hhqqi4x", fcntl.F_WRLCK, os.SEEK_SET, 0, 0, 0))
+        return {"locked": struct.unpack_from("h", found)[0] != fcntl.F_UNLCK}
 
 
 @operation
@@ -179,7 +222,7 @@ def release(descriptor):
 
 
 def main():
-    OPERATIONS.update(mkdir=os.mkdir, link=os.link, rename=os.rename, unlink=os.unlink)
+    OPERATIONS.update(chmod=os.chmod, chown=os.chown, close=os.close, mkdir=os.mkdir, link=os.link, rename=os.rename, unlink=os.unlink)
     with socket.create_server((sys.argv[1], int(sys.argv[2]))) as listener:
         connection = listener.accept()[0]
     connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

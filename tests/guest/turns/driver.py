@@ -55,6 +55,7 @@ class Program:
         # No step closes these holds before the round's fault is over.
         self.survivors = []
         self.steps = 0
+        self.may_lock = True
         self.kinds = [self.read, self.read_repeatedly, self.append, self.overwrite, self.replace, self.remove, self.recreate,
                       self.link, self.rename, self.lock, self.contend, self.map]
         if self.holders:
@@ -97,9 +98,9 @@ class Program:
         name = name or self.existing(host)
         for _ in range(REPEATED_READS - 1):
             host.read(name)
-        opens = host.agent.call("opens_sent")
+        opens = host.agent.call("requests_sent", "OPEN", "OPEN_NOATTR")
         host.read(name)
-        if host.agent.call("opens_sent") == opens:
+        if host.agent.call("requests_sent", "OPEN", "OPEN_NOATTR") == opens:
             self.exercised["delegations of the reader" if host is self.reader else "delegations"] += 1
 
     def append(self, host, name=None):
@@ -166,7 +167,7 @@ class Program:
         hold = hold or self.some_hold(host)
         if hold.writable:
             hold.host.append_held(hold, self.text(hold.host))
-        hold.host.read_held(hold, self.random.choice((None, *LOCK_KINDS)))
+        hold.host.read_held(hold, self.random.choice((None, *LOCK_KINDS)) if self.may_lock else None)
         if not self.model.links(hold.file):
             self.exercised["uses of removed files"] += 1
 
@@ -201,7 +202,7 @@ class Program:
     def rotate(self, host, name):
         """The other host replaces a file that this one has read, and this one writes to the name."""
         self.random.choice((self.replace, self.recreate))(self.other(host), name)
-        self.random.choice((self.append, self.replace, self.lock, self.map))(host, name)
+        self.random.choice((self.append, self.replace, self.lock if self.may_lock else self.append, self.map))(host, name)
         self.other(host).read(name)
         self.pool.append(name)
 
@@ -345,6 +346,9 @@ class Program:
         for directory in self.directories:
             self.reader.check_directory(directory)
 
+    def fewest_rounds(self):
+        return max(2, len(self.faults))
+
     def run(self):
         self.begin()
         resting = [self.make_resting(0), self.make_resting(1)]
@@ -352,7 +356,7 @@ class Program:
             step()
         for number in itertools.count():
             self.round(number, *resting[number])
-            if number + 1 >= max(2, len(self.faults)) and self.journal.elapsed() >= self.options.seconds:
+            if number + 1 >= self.fewest_rounds() and self.journal.elapsed() >= self.options.seconds:
                 break
             self.fill_block(f"before-{number + 2}")
             resting.append(self.make_resting(number + 2))
@@ -360,6 +364,9 @@ class Program:
         if missing := [what for what in self.claims() if not self.exercised[what]]:
             raise Failure(f"the run has not exercised: {', '.join(missing)}")
         return number + 1
+
+    def summary(self):
+        return ", ".join(f"{what} {count}" for what, count in sorted(self.exercised.items()))
 
     def claims(self):
         claims = [kind.__name__ for kind in self.kinds] + ["rotate"] + self.faults
@@ -376,7 +383,7 @@ class Program:
         return claims
 
 
-def main():
+def main(program_class):
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seed", type=int, required=True)
     parser.add_argument("--seconds", type=int, required=True, help="no further round begins after this time")
@@ -389,18 +396,19 @@ def main():
     parser.add_argument("--delegations", action="store_true", help="the hosts must get delegations")
     parser.add_argument("--without", nargs="*", default=[], choices=PARTS, help="parts to leave out")
     options = parser.parse_args()
-    program = Program(options)
+    program = program_class(options)
     say(f"note: seed {options.seed}")
     try:
         rounds = program.run()
     except Failure as failure:
         for line in program.journal.lines:
             say(line)
+        say("exercised so far: " + program.summary())
         say(f"FAILED: seed {options.seed}, step {program.steps}: {failure}")
         sys.exit(1)
-    say("note: " + ", ".join(f"{what} {count}" for what, count in sorted(program.exercised.items())))
+    say("note: " + program.summary())
     say(f"checked: {program.steps} steps in {rounds} rounds, and {len(program.model.names)} names with empty caches")
 
 
 if __name__ == "__main__":
-    main()
+    main(Program)

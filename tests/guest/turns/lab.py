@@ -3,6 +3,7 @@
 import collections
 import http.client
 import json
+import os
 import re
 import socket
 import sys
@@ -12,20 +13,28 @@ from model import Failure
 
 AGENT_PORT = 7078
 KEPT_LINES = 60
+COUNTERS = {
+    "leases granted": r'nfs_lease_events_total\{.*event="grant"',
+    "reads under leases": r'nfs_lease_reads_total\{.*source="cache"',
+    "local opens": "nfs_local_opens_total",
+    "reclaimed opens": "nfs_reclaimed_opens_total",
+}
 
 
 class Journal:
-    """The last things that happened."""
+    """The last things that happened. The file TURNS_JOURNAL gets all calls, without their results."""
 
     def __init__(self):
         self.lines = collections.deque(maxlen=KEPT_LINES)
         self.began = time.monotonic()
+        self.file = open(os.environ.get("TURNS_JOURNAL", os.devnull), "w", buffering=1, encoding="utf-8")
 
     def elapsed(self):
         return time.monotonic() - self.began
 
     def add(self, text):
         self.lines.append(f"{self.elapsed():7.2f} s  {text}")
+        print(time.strftime("%T"), self.lines[-1], file=self.file)
 
 
 def brief(value):
@@ -33,12 +42,13 @@ def brief(value):
 
 
 class Agent:
-    def __init__(self, name, address, journal, limit):
+    def __init__(self, name, address, journal, limit, port=AGENT_PORT):
         self.name, self.journal, self.limit = name, journal, limit
+        self.said = ""
         deadline = time.monotonic() + limit
         while True:
             try:
-                self.connection = socket.create_connection((address, AGENT_PORT), limit)
+                self.connection = socket.create_connection((address, port), limit)
                 break
             except OSError as error:
                 if time.monotonic() > deadline:
@@ -48,10 +58,22 @@ class Agent:
         self.replies = self.connection.makefile()
 
     def call(self, *request):
-        said = f"{self.name}: " + " ".join(map(brief, request))
-        self.journal.add("  " + said)
+        self.begin(*request)
+        return self.finish()
+
+    def begin(self, *request):
+        self.said = f"{self.name}: " + " ".join(map(brief, request))
+        self.journal.add("  " + self.said)
         try:
             self.connection.sendall(json.dumps(request).encode() + b"\n")
+        except OSError as error:
+            raise Failure(f"{self.said}: {error}") from error
+
+    def finish(self):
+        said = self.said
+        if not self.journal.lines[-1].endswith(said):
+            self.journal.add(f"  the end of {said}")
+        try:
             line = self.replies.readline()
         except TimeoutError as error:
             raise Failure(f"{said} has not returned after {self.limit} s") from error
@@ -66,7 +88,7 @@ class Agent:
 
 
 class Shell:
-    """faults/turns.sh reads requests from standard output, and answers each with a line on standard input."""
+    """serve.sh reads requests from standard output, and answers each with a line on standard input."""
 
     def __init__(self, journal):
         self.journal, self.request = journal, None
@@ -89,7 +111,7 @@ class Shell:
 
 
 def lease_counts(addresses, limit):
-    """Returns the leases that the front-ends have got, and the reads that they have answered under them."""
+    """Returns the sum of each of COUNTERS over these front-ends."""
     text = ""
     for address in addresses:
         deadline = time.monotonic() + limit
@@ -105,6 +127,5 @@ def lease_counts(addresses, limit):
                 time.sleep(0.2)
             finally:
                 connection.close()
-    patterns = {"leases granted": r'lease_events_total\{.*event="grant"', "reads under leases": r'lease_reads_total\{.*source="cache"'}
-    return collections.Counter({what: sum(map(int, re.findall(rf"^openefs_nfs_{pattern}.* (\d+)$", text, re.M)))
-                                for what, pattern in patterns.items()})
+    return collections.Counter({what: sum(map(int, re.findall(rf"^openefs_{pattern}.* (\d+)$", text, re.M)))
+                                for what, pattern in COUNTERS.items()})

@@ -25,6 +25,8 @@ class File:
     data: str = ""
     # What the file has been through, such as "a fault", for the count of what a run has exercised.
     history: set = dataclasses.field(default_factory=set)
+    # It has no name, not even a ".nfs" name. Unlike Linux's server, openefs then hides it from each host that does not hold it.
+    is_hidden: bool = False
 
 
 @dataclasses.dataclass(eq=False)
@@ -54,6 +56,9 @@ class Model:
     def is_gone(self, file):
         return not self.links(file) and not self.holds_of(file)
 
+    def is_stale(self, file, host):
+        return self.is_gone(file) or file.is_hidden and not host.hold_of(file)
+
 
 def describe(key, value):
     return f"{len(value)} bytes that end in {value[-60:]!r}" if key == "data" and value is not None else repr(value)
@@ -77,7 +82,7 @@ class Host:
         """Returns the file that the next call with this name must reach."""
         file = self.model.names.get(name)
         cached = self.cached.get(name, file)
-        if cached is not file and (not self.model.is_gone(cached) if cached else not creates):
+        if cached is not file and (not self.model.is_stale(cached, self) if cached else not creates):
             self.expect(("look_up", name), **({"inode": file.inode} if file else {"error": "ENOENT"}))
         elif cached and cached is not file:
             self.model.exercised.update(f"old handles after {event}" for event in cached.history)
