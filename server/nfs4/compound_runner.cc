@@ -82,12 +82,9 @@ traffic::Resource MetadataResourceOf(const CompoundContext& context) {
           .writes = context.ticket != nullptr && context.ticket->changes_files()};
 }
 
-// Only the leader knows whether a session still exists, so a busy one goes there once a second.
 cache::LeaseCache::Caller CallerOf(const CompoundContext& context, int64_t now_ns) {
-  constexpr int64_t kCheckSessionNs = 1'000'000'000;
-  const Session* const session = context.session.get();
-  if (session == nullptr) return {};
-  return {.needs_leader = now_ns - session->renewed_ns > kCheckSessionNs,
+  if (context.session == nullptr) return {};
+  return {.needs_leader = NeedsLeader(*context.session, now_ns),
           .may_be_retry = context.may_be_retry};
 }
 
@@ -270,9 +267,12 @@ boost::asio::awaitable<void> CompoundRunner::ExecuteRun() {
     co_return;
   }
   // The leases of Max I/O are with its shard 0, which even a request about its files may pass by.
-  if (context_.session != nullptr && run_has_slot_ && !IsSharded(context_.session->fs_id) &&
-      !(*answer)->has_leased_read()) {
-    context_.session->renewed_ns.store(run_began_ns_, std::memory_order_relaxed);
+  if (context_.session != nullptr && run_has_slot_ && !IsSharded(context_.session->fs_id)) {
+    if ((*answer)->has_leased_read()) {
+      RenewAhead(context_, run_began_ns_);
+    } else {
+      context_.session->renewed_ns.store(run_began_ns_, std::memory_order_relaxed);
+    }
   }
   co_await FinishRun(**answer);
 }

@@ -15,30 +15,48 @@ namespace {
 
 using boost::asio::awaitable;
 
-// What the metadata answers to one operation about a session. Nothing: it does not answer.
+constexpr int64_t kCheckSessionNs = 1'000'000'000;
+
+using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
+
 // `host`: in whose turn it waits, if anybody can have it asked.
-awaitable<std::optional<pb::OperationResult>> Ask(Services& services, FileSystemId fs_id,
-                                                  pb::Operation operation, uint64_t host = 0,
-                                                  const pb::SlotRef* slot = nullptr) {
+std::unique_ptr<pb::SegmentRequest> RequestOf(FileSystemId fs_id, pb::Operation operation,
+                                              uint64_t host, const pb::SlotRef* slot) {
   auto request = std::make_unique<pb::SegmentRequest>();
   metadata::RouteToFileSystem(fs_id, request.get());
   request->set_host(host);
   if (slot != nullptr) *request->mutable_slot() = *slot;
   *request->add_operations() = std::move(operation);
-  using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
+  return request;
+}
+
+// Nothing: the metadata has not answered.
+std::optional<pb::OperationResult> ResultOf(Response response) {
+  if (!response.ok() || (*response)->results_size() != 1) return std::nullopt;
+  if ((*response)->results(0).error() == pb::FS_DELAY) return std::nullopt;
+  return std::move(*(*response)->mutable_results(0));
+}
+
+// What the metadata answers to one operation about a session.
+awaitable<std::optional<pb::OperationResult>> Ask(Services& services, FileSystemId fs_id,
+                                                  pb::Operation operation, uint64_t host = 0,
+                                                  const pb::SlotRef* slot = nullptr) {
+  auto request = RequestOf(fs_id, std::move(operation), host, slot);
   Response response = co_await rpc::Await<Response>(
       [&](auto done) { services.metadata().Execute(std::move(request), std::move(done)); });
-  if (!response.ok() || (*response)->results_size() != 1) co_return std::nullopt;
-  if ((*response)->results(0).error() == pb::FS_DELAY) co_return std::nullopt;
-  co_return std::move(*(*response)->mutable_results(0));
+  co_return ResultOf(std::move(response));
+}
+
+pb::Operation GetSession(std::string_view id) {
+  pb::Operation operation;
+  operation.mutable_get_session()->set_session_id(id.data(), id.size());
+  return operation;
 }
 
 awaitable<std::optional<pb::OperationResult>> AskAbout(Services& services, FileSystemId fs_id,
                                                        std::string_view id, uint64_t host = 0,
                                                        const pb::SlotRef* slot = nullptr) {
-  pb::Operation operation;
-  operation.mutable_get_session()->set_session_id(id.data(), id.size());
-  return Ask(services, fs_id, std::move(operation), host, slot);
+  return Ask(services, fs_id, GetSession(id), host, slot);
 }
 
 // Says that the session comes through several front-ends, before anything is done for it here.
@@ -115,6 +133,24 @@ awaitable<nfsstat4> RenewLease(const CompoundContext& context) {
   const nfsstat4 status = co_await CheckSession(*context.services, context.session, &*context.slot);
   if (status == NFS4_OK) context.session->renewed_ns = asked_ns;
   co_return status == NFS4ERR_DELAY&& MayRenewLease(context, asked_ns) ? NFS4_OK : status;
+}
+
+bool NeedsLeader(const Session& session, int64_t now_ns) {
+  return now_ns - session.renewed_ns > kCheckSessionNs;
+}
+
+void RenewAhead(const CompoundContext& context, int64_t now_ns) {
+  const std::shared_ptr<Session>& session = context.session;
+  const int64_t due_ns = now_ns - kCheckSessionNs * 3 / 4;
+  if (session->renewed_ns > due_ns || session->renewing_ns > due_ns) return;
+  if (session->renewing_ns.exchange(now_ns) > due_ns) return;
+  context.services->metadata().Execute(
+      RequestOf(session->fs_id, GetSession(session->id), /*host=*/0, &*context.slot),
+      [session, now_ns](Response response) {
+        const std::optional<pb::OperationResult> result = ResultOf(std::move(response));
+        if (result.has_value() && result->error() == pb::FS_OK && !result->session().is_in_doubt())
+          session->renewed_ns = now_ns;
+      });
 }
 
 awaitable<nfsstat4> CheckDoubt(CompoundContext& context) {

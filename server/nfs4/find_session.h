@@ -44,6 +44,14 @@ bool MayRenewLease(const CompoundContext& context, int64_t asked_ns);
 // CheckSession does. Where the metadata does not answer, MayRenewLease decides.
 boost::asio::awaitable<nfsstat4> RenewLease(const CompoundContext& context);
 
+// Only the leader knows whether a session still exists, so cache leases serve it for one second
+// after the leader has heard of it.
+bool NeedsLeader(const Session& session, int64_t now_ns);
+
+// For a request that a cache lease has served: renews the NFS lease in the background before that
+// second is over. After any bad news, the session's own request goes to the leader in time.
+void RenewAhead(const CompoundContext& context, int64_t now_ns);
+
 // Sets context.is_in_doubt. The metadata is asked each time, because a client that is told once
 // more after its reclaim gives up its locks. Errors as CheckSession.
 boost::asio::awaitable<nfsstat4> CheckDoubt(CompoundContext& context);

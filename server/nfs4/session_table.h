@@ -149,6 +149,7 @@ struct Session {
   std::atomic<int64_t> ask_again_ms{0};
   // When the last request began whose segment has reached the metadata, and so renewed the lease.
   std::atomic<int64_t> renewed_ns{INT64_MIN / 2};
+  std::atomic<int64_t> renewing_ns{INT64_MIN / 2};  // when RenewAhead asked last
   const std::shared_ptr<BackChannel> back = std::make_shared<BackChannel>();
   GrantedRights granted;
   // Set when the metadata no longer knows it: connections drop their pointers.

@@ -80,6 +80,18 @@ class LeasesTest(unittest.TestCase):
         allow("ClientMount", Condition={"Bool": {"aws:SecureTransport": "true"}})
         dev.wait(lambda: status_of(admin.names, home) == ACCESS)
 
+    def test_a_busy_session_is_renewed_in_the_background(self):
+        _, client, _ = self.create("busy")
+        file = client.put(client.mount(), "file", b"bytes")
+        self.warm(client.read, file)
+
+        def read_for(seconds):
+            end = time.monotonic() + seconds
+            while time.monotonic() < end:
+                client.read(file)
+            return self.metric('openefs_nfs_lease_reads_total{source="leader"}')
+        dev.wait(lambda: read_for(PUBLISHED_S) == read_for(1 + 2 * PUBLISHED_S))
+
     def test_a_disabled_key(self):
         kms = self.dev.client("kms")
         key = kms.create_key()["KeyMetadata"]["KeyId"]
