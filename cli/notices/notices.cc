@@ -109,8 +109,10 @@ absl::Status TestNotices(const NoticeCall& call) {
     failures.emplace_back("no mail server or webhook is set: see `openefs notices set --help`");
   for (const std::string& channel : control::ChannelsOf(settings)) {
     const auto sent = control::SendNotice(settings, channel, test, std::make_shared<StopSignal>());
-    if (!sent.ok()) {
-      failures.push_back(absl::StrCat("the test was not sent by ", channel, ": ", sent.message()));
+    if (!sent.problem.empty()) {
+      const char* const extent = sent.outcome == control::Delivery::kSent ? " to all" : "";
+      failures.push_back(
+          absl::StrCat("the test was not sent by ", channel, extent, ": ", sent.problem));
       continue;
     }
     SafePrintf("sent a test by %s\n", channel);

@@ -52,8 +52,8 @@ void CheckHoldsLog(File& file, const std::string& log) {
 Stored PutLargeAndSmall(LocalDataNode& node, uint64_t first) {
   Stored acknowledged;
   uint64_t number = first;
-  for (const uint32_t size : {900U, kDirectBytes, kDirectBytes + 777, 300U, 5'000U,
-                              kDirectBytes + 1, kDirectBytes + 2}) {
+  for (const uint32_t size :
+       {900U, kDirectBytes, kDirectBytes + 777, 300U, 5'000U, kDirectBytes + 1, kDirectBytes + 2}) {
     const std::string bytes = TestBytes(size, ++number);
     if (Put(node, Fragment(number), bytes).ok()) acknowledged[number] = bytes;
   }

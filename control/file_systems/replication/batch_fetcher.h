@@ -1,5 +1,6 @@
 // Fetches the batches of one shard's change stream from a source. A batch names only its successor,
-// so for a distant source the fetcher asks where the following ones begin, and gets several at once.
+// so for a distant source the fetcher asks where the following ones begin, and gets several at
+// once.
 #pragma once
 
 #include <cstdint>
@@ -18,8 +19,8 @@ namespace openefs::control {
 class BatchFetcher {
  public:
   // As PeerRequest.Read with these two fields. With `fetches_ahead`, several threads call it.
-  using Fetch =
-      std::function<absl::StatusOr<pb::ChangeBatch>(const std::string& after, uint32_t list_starts)>;
+  using Fetch = std::function<absl::StatusOr<pb::ChangeBatch>(const std::string& after,
+                                                              uint32_t list_starts)>;
 
   BatchFetcher(Fetch fetch, std::string after, bool fetches_ahead, const Clock* clock);
 

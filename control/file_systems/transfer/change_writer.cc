@@ -33,7 +33,8 @@ absl::Status ChangeWriter::Add(TransferContext context, uint32_t shard, pb::Chan
   std::promise<absl::Status> promise;
   auto previous = std::exchange(last_write_, promise.get_future().share());
   auto write = [transfer = Transfer(std::move(context), catalog_, number_), shard,
-                batch = std::move(batch), previous, promise = std::move(promise), written]() mutable {
+                batch = std::move(batch), previous, promise = std::move(promise),
+                written]() mutable {
     const auto await_turn = [&] { return previous.valid() ? previous.get() : absl::OkStatus(); };
     written.status = transfer.Write(shard, std::move(batch), await_turn);
     promise.set_value(written.status);

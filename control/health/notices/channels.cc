@@ -7,18 +7,17 @@
 #include <boost/url/parse.hpp>
 #include <string_view>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "common/assign_or_return.h"
 #include "common/ip_range.h"
 #include "common/random.h"
 #include "common/return_if_error.h"
 #include "control/health/notices/message.h"
-#include "control/web/http/curl_options.h"
+#include "control/health/notices/send_mail.h"
 #include "control/web/http/http_client.h"
 
 namespace openefs::control {
@@ -55,6 +54,8 @@ absl::Status CheckMailSettings(const pb::NoticeSettings::Mail& mail) {
     return absl::InvalidArgumentError(
         "the mail server must be smtp://HOST[:PORT] or smtps://HOST[:PORT], without a user");
   }
+  if (url.has_port() && url.port_number() == 0)
+    return absl::InvalidArgumentError("the mail server's port must be from 1 to 65535");
   if (mail.plaintext() && url.scheme() == "smtp" && !mail.user().empty() &&
       !IsLoopbackUrl(mail.server()))
     return absl::InvalidArgumentError("a password is not sent to another machine without TLS");
@@ -62,64 +63,35 @@ absl::Status CheckMailSettings(const pb::NoticeSettings::Mail& mail) {
   return CheckMailAddress(mail.from());
 }
 
-size_t GiveMailBytes(char* buffer, size_t, size_t count, void* unsent) {
-  std::string_view& rest = *static_cast<std::string_view*>(unsent);
-  const size_t copied = rest.copy(buffer, count);
-  rest.remove_prefix(copied);
-  return copied;
-}
-
-absl::Status SendMail(const pb::NoticeSettings::Mail& mail, std::string_view bytes,
-                      StopSignal& signal) {
-  CURL* const curl = curl_easy_init();
-  curl_slist* recipients = nullptr;
-  for (const std::string& to : mail.to()) recipients = curl_slist_append(recipients, to.c_str());
-  char error[CURL_ERROR_SIZE] = {};
-  const absl::Cleanup release = [&] {
-    curl_easy_cleanup(curl);
-    curl_slist_free_all(recipients);
-  };
-  curl_easy_setopt(curl, CURLOPT_URL, mail.server().c_str());
-  curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "smtp,smtps");
-  curl_easy_setopt(curl, CURLOPT_PROXY, "");
-  curl_easy_setopt(curl, CURLOPT_USE_SSL,
-                   long{mail.plaintext() ? CURLUSESSL_NONE : CURLUSESSL_ALL});
-  SetTrustedAuthorities(curl, /*file=*/"", mail.ca_pem());
-  EndTransferOnStop(curl, &signal);
-  if (!mail.user().empty()) {
-    curl_easy_setopt(curl, CURLOPT_USERNAME, mail.user().c_str());
-    curl_easy_setopt(curl, CURLOPT_PASSWORD, mail.password().c_str());
+// RFC 9110 10.2.3: seconds, or a date.
+int64_t RetryAfterMs(const HttpResponse& response) {
+  for (const auto& [name, value] : response.headers) {
+    if (name != "retry-after") continue;
+    if (uint32_t seconds = 0; absl::SimpleAtoi(value, &seconds)) return int64_t{seconds} * 1'000;
+    const absl::Time until = absl::FromTimeT(curl_getdate(value.c_str(), nullptr));
+    return std::max<int64_t>(0, absl::ToInt64Milliseconds(until - absl::Now()));
   }
-  curl_easy_setopt(curl, CURLOPT_MAIL_FROM, mail.from().c_str());
-  curl_easy_setopt(curl, CURLOPT_MAIL_RCPT, recipients);
-  // One mailbox that was closed must not keep the notice from the others.
-  curl_easy_setopt(curl, CURLOPT_MAIL_RCPT_ALLLOWFAILS, 1L);
-  curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
-  curl_easy_setopt(curl, CURLOPT_READFUNCTION, &GiveMailBytes);
-  curl_easy_setopt(curl, CURLOPT_READDATA, &bytes);
-  curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, kNoticeTimeoutMs);
-  curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, error);
-  const CURLcode code = curl_easy_perform(curl);
-  if (code == CURLE_OK) return absl::OkStatus();
-  if (code == CURLE_USE_SSL_FAILED)
-    return absl::UnavailableError("the server offers no STARTTLS; to do without, set --no-tls");
-  return absl::UnavailableError(error[0] != '\0' ? error : curl_easy_strerror(code));
+  return 0;
 }
 
-absl::Status CallWebhook(const pb::NoticeSettings::Webhook& webhook, const std::string& body,
-                         const std::shared_ptr<StopSignal>& signal) {
+Delivery CallWebhook(const pb::NoticeSettings::Webhook& webhook, const Notice& notice,
+                     const std::shared_ptr<StopSignal>& signal) {
   const auto url = ViewOfUrl(webhook.url());
   HttpRequest request;
   request.method = "POST";
   request.target = std::string(url.encoded_target());
   request.headers = {{"content-type", "application/json"}, {"user-agent", "openefs"}};
-  request.body = body;
+  request.body = NoticeAsJson(notice, url.path());
   HttpClient client("", signal, {.timeout_ms = kNoticeTimeoutMs / 2, .ca_pem = webhook.ca_pem()});
-  OPENEFS_ASSIGN_OR_RETURN(const HttpResponse response,
-                           client.Send(std::string(url.encoded_origin()), request));
-  if (response.status / 100 == 2) return absl::OkStatus();
+  const absl::StatusOr<HttpResponse> response =
+      client.Send(std::string(url.encoded_origin()), request);
+  if (!response.ok()) return {Delivery::kUnanswered, std::string(response.status().message())};
+  if (response->status / 100 == 2) return {};
+  const bool may_pass = response->status >= 500 || response->status == 429;
   // Its body may repeat the URL.
-  return absl::UnavailableError(absl::StrCat("the server answered with HTTP ", response.status));
+  return {may_pass ? Delivery::kUnanswered : Delivery::kRefused,
+          absl::StrCat("the server answered with HTTP ", response->status),
+          RetryAfterMs(*response)};
 }
 
 }  // namespace
@@ -139,8 +111,11 @@ std::string DescribeChannel(const pb::NoticeSettings& settings, const std::strin
 }
 
 absl::Status CheckNoticeSettings(const pb::NoticeSettings& settings) {
-  if (settings.has_webhook() && !HasSchemeAndHost(ViewOfUrl(settings.webhook().url()), "http"))
+  const auto webhook = ViewOfUrl(settings.webhook().url());
+  if (settings.has_webhook() && !HasSchemeAndHost(webhook, "http"))
     return absl::InvalidArgumentError("the webhook must be an https:// or http:// URL");
+  if (webhook.has_port() && webhook.port_number() == 0)
+    return absl::InvalidArgumentError("the webhook's port must be from 1 to 65535");
   return settings.has_mail() ? CheckMailSettings(settings.mail()) : absl::OkStatus();
 }
 
@@ -149,14 +124,14 @@ bool IsLoopbackUrl(const std::string& url) {
   return host == "localhost" || host == "[::1]" || IpRange::Parse("127.0.0.0/8")->Contains(host);
 }
 
-absl::Status SendNotice(const pb::NoticeSettings& settings, const std::string& channel,
-                        const Troubles& troubles, const std::shared_ptr<StopSignal>& signal) {
+Delivery SendNotice(const pb::NoticeSettings& settings, const std::string& channel,
+                    const Troubles& troubles, const std::shared_ptr<StopSignal>& signal) {
   boost::system::error_code nameless;
   const Notice notice{absl::BytesToHexString(SystemRandom::Get()->Bytes(16)), absl::Now(),
                       settings.cluster_name(), boost::asio::ip::host_name(nameless), troubles};
-  return channel == kMailChannel
-             ? SendMail(settings.mail(), NoticeAsMail(notice, settings.mail()), *signal)
-             : CallWebhook(settings.webhook(), NoticeAsJson(notice), signal);
+  if (channel == kWebhookChannel) return CallWebhook(settings.webhook(), notice, signal);
+  return SendMail(settings.mail(), NoticeAsMail(notice, settings.mail()), notice.sender,
+                  kNoticeTimeoutMs, *signal);
 }
 
 }  // namespace openefs::control

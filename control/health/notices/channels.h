@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "common/stop_signal.h"
+#include "control/health/notices/delivery.h"
 #include "control/health/notices/troubles.h"
 #include "proto/notices.pb.h"
 
@@ -27,8 +28,8 @@ absl::Status CheckNoticeSettings(const pb::NoticeSettings& settings);
 // Whether the URL names this machine.
 bool IsLoopbackUrl(const std::string& url);
 
-// Blocks for up to half a minute. UNAVAILABLE: the server did not take it.
-absl::Status SendNotice(const pb::NoticeSettings& settings, const std::string& channel,
-                        const Troubles& troubles, const std::shared_ptr<StopSignal>& signal);
+// Blocks for up to half a minute.
+Delivery SendNotice(const pb::NoticeSettings& settings, const std::string& channel,
+                    const Troubles& troubles, const std::shared_ptr<StopSignal>& signal);
 
 }  // namespace openefs::control

@@ -55,6 +55,32 @@ std::string AsMailHeaderText(std::string_view text) {
   return absl::StrJoin(words, "\r\n ");
 }
 
+// In a code block, where Markdown has no effect.
+void AddForDiscord(const Notice& notice, boost::json::object& body) {
+  constexpr size_t kMostContentBytes = 1'990;  // of 2,000 characters
+  const std::string text = absl::StrReplaceAll(
+      absl::StrCat(SubjectOfNotice(notice), "\n\n", TextOfNotice(notice)), {{"`", "'"}});
+  body["content"] = "```\n" + ToValidUtf8(text, kMostContentBytes) + "\n```";
+  body["allowed_mentions"] = boost::json::object{{"parse", boost::json::array()}};
+}
+
+// An Adaptive Card. Markdown has no effect in a TextRun.
+void AddForTeams(const Notice& notice, boost::json::object& body) {
+  boost::json::array blocks;
+  const auto add = [&blocks](const std::string& text, const char* weight) {
+    boost::json::array runs;
+    runs.emplace_back(boost::json::object{{"type", "TextRun"}, {"text", text}, {"weight", weight}});
+    blocks.emplace_back(boost::json::object{{"type", "RichTextBlock"}, {"inlines", runs}});
+  };
+  add(SubjectOfNotice(notice), "bolder");
+  for (const auto line : absl::StrSplit(TextOfNotice(notice), '\n', absl::SkipEmpty()))
+    add(std::string(line), "default");
+  const boost::json::object card{{"type", "AdaptiveCard"}, {"version", "1.2"}, {"body", blocks}};
+  body["type"] = "message";
+  body["attachments"].emplace_array().emplace_back(boost::json::object{
+      {"contentType", "application/vnd.microsoft.card.adaptive"}, {"content", card}});
+}
+
 }  // namespace
 
 std::string NoticeAsMail(const Notice& notice, const pb::NoticeSettings::Mail& mail) {
@@ -76,19 +102,22 @@ std::string NoticeAsMail(const Notice& notice, const pb::NoticeSettings::Mail& m
   return absl::StrJoin(lines, "\r\n") + "\r\n";
 }
 
-std::string NoticeAsJson(const Notice& notice) {
+std::string NoticeAsJson(const Notice& notice, const std::string& path) {
   boost::json::array events;
   for (const auto& [topic, trouble] : notice.troubles) {
     events.push_back({{"topic", topic},
                       {"resolved", trouble.level.empty()},
                       {"title", EscapeUnprintable(trouble.title)}});
   }
-  return boost::json::serialize(
-      boost::json::object{{"cluster", EscapeUnprintable(notice.cluster)},
-                          {"time", absl::FormatTime("%FT%TZ", notice.time, absl::UTCTimeZone())},
-                          {"subject", SubjectOfNotice(notice)},
-                          {"text", TextOfNotice(notice)},
-                          {"events", events}});
+  boost::json::object body{{"cluster", EscapeUnprintable(notice.cluster)},
+                           {"time", absl::FormatTime("%FT%TZ", notice.time, absl::UTCTimeZone())},
+                           {"subject", SubjectOfNotice(notice)},
+                           {"text", TextOfNotice(notice)},
+                           {"events", events}};
+  if (path.starts_with("/api/webhooks/") && !path.ends_with("/slack")) AddForDiscord(notice, body);
+  if (absl::StrContains(path, "/workflows/") && absl::StrContains(path, "/triggers/"))
+    AddForTeams(notice, body);
+  return boost::json::serialize(body);
 }
 
 }  // namespace openefs::control

@@ -20,7 +20,8 @@ struct Notice {
 // RFC 5322, with CRLF.
 std::string NoticeAsMail(const Notice& notice, const pb::NoticeSettings::Mail& mail);
 
-// Slack and Mattermost show its member `text`.
-std::string NoticeAsJson(const Notice& notice);
+// Slack and Mattermost show its member `text`. The webhooks of Discord and Teams, which the URL's
+// `path` tells, get the members that they show too.
+std::string NoticeAsJson(const Notice& notice, const std::string& path);
 
 }  // namespace openefs::control

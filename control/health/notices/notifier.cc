@@ -12,7 +12,6 @@
 #include "common/log.h"
 #include "common/random.h"
 #include "common/return_if_error.h"
-#include "common/text.h"
 #include "control/core/records/draft.h"
 #include "control/core/records/test_scale.h"
 #include "control/health/notices/channels.h"
@@ -27,7 +26,6 @@ constexpr int64_t kAwaitNoticeSettingsMs = 5'000;
 constexpr int64_t kNoticeLeaseMs = 3 * kNoticeRoundMs;
 // Each that is dead costs a round without a quorum a few seconds.
 constexpr int kMostNoticeSenders = 16;
-constexpr size_t kMostDeliveryErrorBytes = 300;
 
 }  // namespace
 
@@ -65,7 +63,8 @@ void Notifier::Watch() {
     pb::NoticeLedger& ledger = (*cache_.mutable_state()->mutable_ledgers())[channel];
     if (ForgetMendedDisks(last_survey_, ledger)) cache_.set_unsaved(true);
     const Troubles untold = FindUntold(earlier, last_survey_, ledger);
-    if (!untold.empty() && (has_lease.ok() || IsFirstLiveSender()))
+    if (!untold.empty() && MayDeliver(ledger, SystemClock::Get()->WallMs()) &&
+        (has_lease.ok() || IsFirstLiveSender()))
       Deliver(*settings, channel, untold);
   }
   if (has_lease.ok() && cache_.unsaved()) Synchronize().IgnoreError();  // it is tried again
@@ -117,12 +116,13 @@ bool Notifier::IsFirstLiveSender() const {
 
 void Notifier::Deliver(const pb::NoticeSettings& settings, const std::string& channel,
                        const Troubles& untold) {
-  const absl::Status sent = SendNotice(settings, channel, untold, worker_.signal());
-  if (!sent.ok() && worker_.signal()->Stopped()) return;
+  const Delivery delivery = SendNotice(settings, channel, untold, worker_.signal());
+  const bool is_sent = delivery.outcome == Delivery::kSent;
+  if (!is_sent && worker_.signal()->Stopped()) return;
   pb::NoticeLedger& ledger = (*cache_.mutable_state()->mutable_ledgers())[channel];
-  ledger.set_error(ToValidUtf8(std::string(sent.message()), kMostDeliveryErrorBytes));
+  NoteDelivery(delivery, SystemClock::Get()->WallMs(), ledger);
   cache_.set_unsaved(true);
-  if (sent.ok()) {
+  if (is_sent) {
     MarkAsTold(untold, ledger);
     return Log(LogLevel::kInfo, "control.notice_sent", {{"channel", channel}});
   }

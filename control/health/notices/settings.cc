@@ -50,7 +50,7 @@ absl::Status ForgetDeliveryError(metadata::RecordStore& records, const std::stri
   return Decide(records, [&](Draft& draft) {
     auto state = draft.Find<pb::NoticeState>(metadata::kNoticeStateKey);
     if (!state || !state->ledgers().contains(channel)) return false;
-    state->mutable_ledgers()->at(channel).clear_error();
+    NoteDelivery({}, /*now_ms=*/0, state->mutable_ledgers()->at(channel));
     draft.Put(metadata::kNoticeStateKey, *state);
     return true;
   });

@@ -31,8 +31,8 @@ TEST_CASE("transfer memory: transfers share one bound, and none is stopped by th
 
 // No task ends before the pipeline is full, so its window is asked again only once it is.
 TEST_CASE("pipeline: it fills its window or the memory, and gives results in their order") {
-  const auto [window, expected] = GENERATE(table<uint64_t, size_t>(
-      {{0, 1}, {3 * Eighth(), 3}, {UINT64_MAX, 8}}));
+  const auto [window, expected] =
+      GENERATE(table<uint64_t, size_t>({{0, 1}, {3 * Eighth(), 3}, {UINT64_MAX, 8}}));
   std::promise<void> release;
   const std::shared_future<void> released = release.get_future().share();
   size_t started = 0;

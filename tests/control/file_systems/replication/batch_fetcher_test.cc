@@ -51,7 +51,7 @@ class LetterSource {
 
   bool knows_starts = true;
   std::string short_after;  // this batch ends earlier than the list has said
-  int gathered = 0;         // all but the first batch wait until so many have been asked for at once
+  int gathered = 0;  // all but the first batch wait until so many have been asked for at once
   std::atomic<int> lists = 0;
   std::atomic<int> batches = 0;
   std::atomic<int> most_running = 0;
