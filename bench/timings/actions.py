@@ -5,7 +5,7 @@ import json
 import urllib.parse
 from typing import Any
 
-import botocore
+import botocore  # type: ignore
 
 import clusters
 from stopwatch import LIMIT_S, READS, Stopwatch
@@ -172,7 +172,7 @@ def ec2_actions(watch: Stopwatch) -> None:
     group = ec2("CreateSecurityGroup", GroupName="timed", Description="timed")["GroupId"]
     ec2("CreateTags", Resources=[group], Tags=TAGS)
     ec2("DeleteTags", Resources=[group], Tags=TAGS)
-    ports = {"IpProtocol": "tcp", "FromPort": 2049, "ToPort": 2049}
+    ports: dict[str, Any] = {"IpProtocol": "tcp", "FromPort": 2049, "ToPort": 2049}
     rules = [{**ports, "IpRanges": [{"CidrIp": "10.0.0.0/8", "Description": "office"}]}]
     for direction in "Ingress", "Egress":
         rule = ec2("AuthorizeSecurityGroup" + direction, GroupId=group, IpPermissions=rules)["SecurityGroupRules"][0]
