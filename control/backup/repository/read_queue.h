@@ -26,7 +26,7 @@ class ReadQueue {
     std::vector<pb::TreeEntry> entries;
     std::vector<Consumer> consumers;
     uint64_t bytes = 0;
-    absl::StatusOr<std::vector<ChunkData>> data;
+    absl::StatusOr<std::vector<ChunkData>> data = absl::UnknownError("not read yet");
   };
 
   absl::Status StartReading();
