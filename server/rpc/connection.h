@@ -119,12 +119,13 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
   class ReplyReservation final : public ReplyRoom {
    public:
     explicit ReplyReservation(Connection& connection) : connection_(connection) {}
-    ~ReplyReservation() override;
+    ~ReplyReservation() override { ReplyReservation::Release(); }
     ReplyReservation(const ReplyReservation&) = delete;
     ReplyReservation& operator=(const ReplyReservation&) = delete;
 
     bool TryReserve(size_t bytes) override;
     boost::asio::awaitable<bool> Reserve(size_t bytes) override;
+    void Release() override;
     // Returns how much of a reply of that size is covered. The caller gives it back.
     size_t PassOn(size_t reply_bytes);
 

@@ -63,8 +63,9 @@ awaitable<bool> Connection::ReplyReservation::Reserve(size_t bytes) {
   co_return granted && !to.closed_;
 }
 
-Connection::ReplyReservation::~ReplyReservation() {
-  connection_.environment_.budget->large_replies().GiveBack(connection_.replies_held_, bytes_);
+void Connection::ReplyReservation::Release() {
+  connection_.environment_.budget->large_replies().GiveBack(connection_.replies_held_,
+                                                            std::exchange(bytes_, 0));
 }
 
 size_t Connection::ReplyReservation::PassOn(size_t reply_bytes) {

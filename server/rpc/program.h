@@ -93,6 +93,9 @@ class ReplyRoom {
   virtual bool TryReserve(size_t bytes) = 0;
   // Waits for room. False: the connection has closed.
   virtual boost::asio::awaitable<bool> Reserve(size_t bytes) = 0;
+  // Before a wait for a source that may hang, and is too slow to flood the server. The reply is
+  // then counted once it exists.
+  virtual void Release() = 0;
 };
 
 struct Call {

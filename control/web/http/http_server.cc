@@ -144,6 +144,7 @@ class Connection final : public std::enable_shared_from_this<Connection> {
     Line::iterator place;
     int64_t since_ms = 0;
     size_t held_bytes = 0;
+    size_t answer_bytes = 0;
   };
   Standing standing;
 
@@ -188,6 +189,7 @@ class Engine {
   void Enter(Connection& connection, State state);
   // How much it has in memory.
   void Hold(Connection& connection, size_t bytes);
+  void HoldAnswer(Connection& connection, size_t bytes);
   void Forget(Connection& connection);
   void Run(std::shared_ptr<Connection> connection, HttpRequest request);
   std::string HeadOf(const HttpResponse& response, bool keep_alive);
@@ -227,6 +229,7 @@ class Engine {
   std::array<Line, kStates> lines_;  // in each the one first that has been in it longest
   size_t connections_ = 0;
   size_t held_bytes_ = 0;
+  size_t answer_bytes_ = 0;
   bool stopping_ = false;
 
   Mutex mu_;
@@ -321,10 +324,11 @@ awaitable<void> Connection::Send(HttpResponse response) {
   const bool keep_alive = keep_alive_ && !engine_->stopping();
   const std::string head = engine_->HeadOf(response, keep_alive);
   if (head_only_ || !MayHaveBody(response.status)) response.body.clear();
-  engine_->Hold(*this, buffer_.capacity() + response.body.size());
+  engine_->Hold(*this, buffer_.capacity());
+  engine_->HoldAnswer(*this, response.body.size());
   std::vector<asio::const_buffer> pieces{asio::buffer(head), asio::buffer(response.body)};
   const error_code error = co_await socket_.Write(std::move(pieces));
-  engine_->Hold(*this, buffer_.capacity());
+  engine_->HoldAnswer(*this, 0);
   if (error) co_return Close();
   if (keep_alive) co_return Spawn(Next());
   co_await Linger();
@@ -365,8 +369,16 @@ void Engine::Hold(Connection& connection, size_t bytes) {
     cut_off_.Add();
     LineOf(State::kReceiving).front()->Close();
   }
+}
+
+// Answers have room of their own. By default it holds the batches that four syncs fetch ahead.
+void Engine::HoldAnswer(Connection& connection, size_t bytes) {
+  constexpr size_t kTimesRoomOfRequests = 6;
+  if (connection.closed()) return;
+  answer_bytes_ += bytes - std::exchange(connection.standing.answer_bytes, bytes);
   Line& sending = LineOf(State::kSending);
-  while (held_bytes_ > 2 * options_.limits.max_held_bytes && sending.size() > 1) {
+  while (answer_bytes_ > kTimesRoomOfRequests * options_.limits.max_held_bytes &&
+         sending.size() > 1) {
     cut_off_.Add();
     sending.front()->Close();
   }
@@ -375,6 +387,7 @@ void Engine::Hold(Connection& connection, size_t bytes) {
 void Engine::Forget(Connection& connection) {
   const Connection::Standing& standing = connection.standing;
   held_bytes_ -= standing.held_bytes;
+  answer_bytes_ -= standing.answer_bytes;
   --connections_;
   open_connections_.Add(-1);
   const std::shared_ptr<Connection> last = std::move(*standing.place);

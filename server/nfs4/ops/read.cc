@@ -118,6 +118,9 @@ awaitable<nfsstat4> FetchSome(const CompoundContext& context, const std::vector<
   Pool coldest = {.zone = context.exported->zone};
   for (const Piece* piece : pieces) {
     total_bytes += piece->length();
+    // Readers of a bucket that hangs must not hold up those of other files.
+    if (context.reply_room != nullptr && FromProto(piece->blob().id()).in_bucket())
+      context.reply_room->Release();
     coldest.storage_class =
         std::max(coldest.storage_class, FromProto(piece->blob().id()).storage_class());
   }

@@ -115,6 +115,23 @@ TEST_CASE("READ: what the data nodes cannot give") {
   CHECK(outcome.reply.empty());
 }
 
+TEST_CASE("READ: a wait for the bucket leaves the room for replies to other files") {
+  struct Room final : rpc::ReplyRoom {
+    bool TryReserve(size_t) override { return true; }
+    boost::asio::awaitable<bool> Reserve(size_t) override { co_return true; }
+    void Release() override { is_released = true; }
+    bool is_released = false;
+  } room;
+  const bool in_bucket = GENERATE(false, true);
+  Fixture fixture;
+  fixture.context.reply_room = &room;
+  fixture.blobs.fail = absl::UnavailableError("it hangs");
+  pb::OperationResult result;
+  AddBlob(&result, BlobId::Make(in_bucket ? kBucketGroups[0] : 1, 1, 1, 0), 10, 0, 10);
+  CHECK(fixture.Run(kReadEntry, ReadArguments(0, 10), result).status == NFS4ERR_DELAY);
+  CHECK(room.is_released == in_bucket);
+}
+
 TEST_CASE("READ: a plan that contradicts itself is never sent on as data") {
   Fixture fixture;
   pb::OperationResult result;

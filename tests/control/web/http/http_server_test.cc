@@ -263,9 +263,9 @@ TEST_CASE("memory is bounded over all requests", "[http]") {
   CHECK(Ask(quick, Get("/")).status == 200);
 }
 
-TEST_CASE("answers that nobody takes are bounded too", "[http]") {
+TEST_CASE("answers that nobody takes are bounded too, apart from requests", "[http]") {
   HttpLimits limits;
-  limits.max_held_bytes = size_t{20} << 20;
+  limits.max_held_bytes = size_t{6} << 20;
   limits.send_ms = 600'000;
   TestServer test(limits);
   std::vector<RawClient> deaf;
@@ -277,7 +277,10 @@ TEST_CASE("answers that nobody takes are bounded too", "[http]") {
   const metrics::Counter& cut_off = metrics::GetCounter("openefs_api_cut_off_total", "");
   const uint64_t before = cut_off.Value();
   test.release.Notify();
-  Await([&] { return cut_off.Value() == before + 2; });
+  Await([&] { return cut_off.Value() >= before + 2; });
+  RawClient quick = test.Connect();
+  CHECK(Ask(quick, Get("/")).status == 200);
+  CHECK(cut_off.Value() == before + 2);
 }
 
 TEST_CASE("only so many requests wait for a thread", "[http]") {
