@@ -7,6 +7,7 @@
 #include "metadata/state/budget.h"
 #include "metadata/state/client_instance.h"
 #include "metadata/state/client_table.h"
+#include "metadata/state/doubts.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/lock_table.h"
 
@@ -15,6 +16,8 @@ namespace {
 
 // efs-utils has 1,000 local ports for its tunnels.
 constexpr size_t kMaxTunnelsScanned = 1'024;
+// Linux answers as soon as it has the replies to its other requests.
+constexpr uint64_t kTurnToReclaimMs = 10'000;
 
 // Includes the owner id without a suffix, which tunnels from before kRulesTunnelClients share.
 std::vector<std::string> OwnerIdsOfHost(const Transaction& txn, const std::string& host) {
@@ -31,6 +34,21 @@ bool IsOtherBoot(const pb::ClientRecord& other, const pb::ClientRecord& client) 
          other.verifier() != client.verifier() && !IsToPurge(other.verifier());
 }
 
+// Of the host's tunnels in doubt, the one that was last asked to reclaim.
+std::optional<pb::ClientRecord> FindAskedTunnel(const OperationContext& context,
+                                                const std::string& host, uint64_t verifier) {
+  std::optional<pb::ClientRecord> last;
+  if (context.environment.rules < kRulesLocalOpens) return last;
+  for (const std::string& owner_id : OwnerIdsOfHost(context.txn, host)) {
+    const uint64_t id = FindOwner(context.txn, owner_id).confirmed();
+    std::optional<pb::ClientRecord> client = id == 0 ? std::nullopt : FindClient(context.txn, id);
+    if (client.has_value() && client->verifier() == verifier && IsInDoubt(context, *client) &&
+        client->doubt().asked_ms() > (last.has_value() ? last->doubt().asked_ms() : 0))
+      last = std::move(client);
+  }
+  return last;
+}
+
 }  // namespace
 
 std::string ChooseOwnerId(OperationContext& context, const pb::ExchangeId& request) {
@@ -39,7 +57,25 @@ std::string ChooseOwnerId(OperationContext& context, const pb::ExchangeId& reque
   if (host.size() + kTunnelSuffixBytes > kMaxClientOwnerBytes) return host;  // never from Linux
   const std::optional<pb::ClientRecord> known = FindClient(context.txn, request.tunnel_client());
   if (known.has_value() && HostOwnerOf(*known) == host) return known->owner_id();
+  if (const auto asked = FindAskedTunnel(context, host, request.verifier()))
+    return asked->owner_id();
   return host + '\0' + EncodeU64(context.environment.NextRandom());
+}
+
+bool AskTunnelToReclaim(OperationContext& context, uint64_t client_id) {
+  if (context.environment.rules < kRulesLocalOpens) return false;
+  std::optional<pb::ClientRecord> client = FindClient(context.txn, client_id);
+  if (!client.has_value() || !IsInDoubt(context, *client)) return false;
+  if (!client->has_tunnel_suffix()) return true;
+  const uint64_t now_ms = context.environment.WallMs();
+  if (client->doubt().asked_ms() == 0) {
+    const auto other =
+        FindAskedTunnel(context, std::string(HostOwnerOf(*client)), client->verifier());
+    if (other.has_value() && now_ms < other->doubt().asked_ms() + kTurnToReclaimMs) return false;
+  }
+  client->mutable_doubt()->set_asked_ms(now_ms);
+  PutClient(context.txn, *client);
+  return true;
 }
 
 void RemoveEarlierBoots(OperationContext& context, pb::ClientRecord* client,

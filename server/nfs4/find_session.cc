@@ -60,11 +60,12 @@ awaitable<std::optional<pb::OperationResult>> AskAbout(Services& services, FileS
 }
 
 // Says that the session comes through several front-ends, before anything is done for it here.
-// False: the metadata does not answer.
-awaitable<bool> Share(Services& services, FileSystemId fs_id, std::string_view id) {
+// The result says whether the client may now be asked to reclaim (metadata/state/tunnel_clients.h).
+awaitable<std::optional<pb::OperationResult>> Share(Services& services, FileSystemId fs_id,
+                                                    std::string_view id) {
   pb::Operation operation;
   operation.mutable_share_session()->set_session_id(id.data(), id.size());
-  co_return (co_await Ask(services, fs_id, std::move(operation))).has_value();
+  return Ask(services, fs_id, std::move(operation));
 }
 
 }  // namespace
@@ -164,12 +165,13 @@ awaitable<nfsstat4> CheckDoubt(CompoundContext& context) {
   }
   if (result->error() != pb::FS_OK) co_return NFS4ERR_DELAY;
   session.may_be_in_doubt = context.is_in_doubt = result->session().is_in_doubt();
-  const bool is_news = !session.knows_of_doubt.exchange(context.is_in_doubt) && context.is_in_doubt;
-  if (is_news && context.tunnel_client != nullptr) {
-    context.services->asked_tunnels().Note(context.exported->OwnerOf(context.exported->client),
-                                           session.client_id,
-                                           context.services->clock().MonotonicMs());
+  if (context.is_in_doubt && context.tunnel_client != nullptr && !session.knows_of_doubt) {
+    const auto turn = co_await Share(*context.services, session.fs_id, session.id);
+    if (!turn.has_value()) co_return NFS4ERR_DELAY;
+    context.is_in_doubt = turn->session().is_in_doubt();
+    if (!context.is_in_doubt) co_return NFS4_OK;  // a later request is told
   }
+  session.knows_of_doubt = context.is_in_doubt;
   co_return NFS4_OK;
 }
 

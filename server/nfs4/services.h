@@ -9,7 +9,6 @@
 
 #include "common/clock.h"
 #include "proto/cluster.pb.h"
-#include "server/nfs4/asked_tunnels.h"
 #include "server/nfs4/attributes.h"
 #include "server/nfs4/file_handle.h"
 #include "server/nfs4/free_space.h"
@@ -42,7 +41,6 @@ class Services {
   ReadAhead& read_ahead() { return read_ahead_; }
   Load& load() { return load_; }
   FreeSpace& free_space() { return free_space_; }
-  AskedTunnels& asked_tunnels() { return asked_tunnels_; }
   NameClashes& name_clashes() { return name_clashes_; }
   RepeatedOpens& repeated_opens() { return repeated_opens_; }
   SpilledFiles& spilled_files() { return spilled_files_; }
@@ -94,7 +92,6 @@ class Services {
   const std::unique_ptr<SessionTable> sessions_;
 
   FreeSpace free_space_;
-  AskedTunnels asked_tunnels_;
   NameClashes name_clashes_;
   RepeatedOpens repeated_opens_;
   SpilledFiles spilled_files_{clock_};

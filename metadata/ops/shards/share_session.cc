@@ -1,7 +1,9 @@
 #include "metadata/ops/shards/share_session.h"
 
+#include "metadata/contract/client_id.h"
 #include "metadata/rules.h"
 #include "metadata/state/client_table.h"
+#include "metadata/state/tunnel_clients.h"
 
 namespace openefs::metadata {
 
@@ -10,6 +12,8 @@ pb::FsError ShareSessionOp::Apply(OperationContext& context, const Request& requ
   if (!ShareSession(context.txn, request.session_id())) return pb::FS_BADSESSION;
   if (request.callbacks() && context.environment.rules >= kRulesDelegations) {
     result->set_callback_slot(*TakeCallbackSlot(context.txn, request.session_id()));
+  } else if (AskTunnelToReclaim(context, ClientOfSession(request.session_id()))) {
+    result->mutable_session()->set_is_in_doubt(true);
   }
   return pb::FS_OK;
 }

@@ -5,7 +5,6 @@
 #include "server/nfs4/export.h"
 #include "server/nfs4/operation_table.h"
 #include "server/nfs4/ops/mount_right.h"
-#include "server/nfs4/services.h"
 #include "server/nfs4/synchronous_operation.h"
 
 namespace openefs::nfs4 {
@@ -95,10 +94,7 @@ class ExchangeId final : public SynchronousOperation {
     arguments.set_update((flags_ & EXCHGID4_FLAG_UPD_CONFIRMED_REC_A) != 0);
     arguments.set_implementation(implementation_);
     arguments.set_address(context.exported->client);
-    if (context.tunnel_client == nullptr) return;
-    arguments.set_tunnel_client(context.services->asked_tunnels().Take(
-        context.exported->OwnerOf(context.exported->client), *context.tunnel_client,
-        context.services->clock().MonotonicMs()));
+    if (context.tunnel_client != nullptr) arguments.set_tunnel_client(*context.tunnel_client);
   }
 
  protected:

@@ -185,10 +185,11 @@ void LeaseWorld::RequireCleanStore() {
 }
 
 LeaseClient::LeaseClient(LeaseWorld* world, LeaseWorld::FrontEnd* front_end,
-                         const std::string& name, const std::string& implementation)
+                         const std::string& name, const std::string& implementation, bool is_tunnel)
     : via(front_end), world_(*world) {
   pb::Operation exchange = ExchangeId(name, 1);
   exchange.mutable_exchange_id()->set_implementation(implementation);
+  if (is_tunnel) exchange.mutable_exchange_id()->set_tunnel_client(0);
   const pb::ExchangeIdResult made = world_.MustRun({exchange}).exchange_id();
   id_ = made.client_id();
   create_sequence_ = made.sequence_id();

@@ -98,7 +98,7 @@ class LeaseClient {
 
   // With an `implementation` it finishes its mount, as Linux does.
   LeaseClient(LeaseWorld* world, LeaseWorld::FrontEnd* front_end, const std::string& name,
-              const std::string& implementation = "");
+              const std::string& implementation = "", bool is_tunnel = false);
 
   pb::SegmentResponse Run(const Operations& operations);
   pb::OperationResult Last(const Operations& operations);

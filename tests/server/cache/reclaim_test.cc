@@ -62,6 +62,44 @@ TEST_CASE("reclaim: a lost open is read until the expiry, and then waits for the
   world.RequireCleanStore();
 }
 
+TEST_CASE("reclaim: a host's tunnels are asked in turn, and known on any connection") {
+  LeaseWorld world;
+  world.MakeFile("f", "bytes");
+  LeaseWorld::FrontEnd& front_end = world.AddFrontEnd();
+  LeaseClient first(&world, &front_end, "host", LeaseClient::kLinux, /*is_tunnel=*/true);
+  LeaseClient second(&world, &front_end, "host", LeaseClient::kLinux, /*is_tunnel=*/true);
+  for (LeaseClient* client : {&first, &second}) client->WarmOpens("f");
+  front_end.cache = nullptr;
+  first.via = second.via = nullptr;
+  world.AdvanceMs(3'000);
+  const auto ask = [&](const LeaseClient& client) {
+    pb::Operation share;
+    share.mutable_share_session()->set_session_id(client.session());
+    return world.MustRun({share}).session().is_in_doubt();
+  };
+  const auto on_new_connection = [&](uint64_t verifier = 1) {
+    pb::Operation exchange = ExchangeId("host", verifier);
+    exchange.mutable_exchange_id()->set_tunnel_client(0);
+    return world.MustRun({exchange}).exchange_id().client_id();
+  };
+  const auto is_new = [&](uint64_t id) { return id != first.id() && id != second.id(); };
+  CHECK(is_new(on_new_connection()));  // a further mount
+  REQUIRE(ask(second));
+  CHECK_FALSE(ask(first));
+  CHECK(ask(second));
+  CHECK(on_new_connection() == second.id());
+  CHECK(is_new(on_new_connection(/*verifier=*/2)));
+  if (GENERATE(false, true)) {
+    second.BeginReclaim();
+    REQUIRE(second.CompleteReclaim() == pb::FS_OK);
+    CHECK(is_new(on_new_connection()));
+  } else {
+    world.AdvanceMs(11'000);
+  }
+  REQUIRE(ask(first));
+  CHECK(on_new_connection() == first.id());
+}
+
 TEST_CASE("reclaim: a file that is removed meanwhile is kept for the reclaim alone") {
   LocalOpenWorld world;
   const bool has_other_open = GENERATE(false, true);
