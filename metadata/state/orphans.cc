@@ -165,14 +165,17 @@ bool MakeOrphan(OperationContext& context, uint64_t remover, Inode* inode) {
 void ReleaseOrphan(OperationContext& context, const pb::FileRef& file) {
   Inode inode;
   if (!LoadOrphan(context.txn, file, &inode) || FileHasOpens(context.txn, file)) return;
+  if (context.environment.step != nullptr) {
+    context.environment.step->needs_log = true;
+    return;
+  }
   if (HidesOrphans(context) && OrphanKeptUntilMs(context.txn, inode) != 0) {
     inode.record.set_kept(true);  // which takes it out of its quotas
     RunIsolated(context.txn, [&] { StoreInode(context.txn, &inode); });
   }
   if (KeepsOrphans(context) && KeptUntilMs(context.txn, inode) != 0) return;
   if (KeepForDoubts(context, &inode)) return;
-  if (context.environment.step != nullptr || IsPinned(context.txn, inode.fs))
-    return KeepUntil(context.txn, inode, kLongAgoMs);
+  if (IsPinned(context.txn, inode.fs)) return KeepUntil(context.txn, inode, kLongAgoMs);
   // A damaged file must not keep its open, or its client, from ending.
   if (!RunIsolated(context.txn, [&] { FreeOrphan(context, &inode); }))
     KeepUntil(context.txn, inode, kLongAgoMs);

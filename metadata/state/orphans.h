@@ -39,7 +39,7 @@ pb::FsError ErrorOfStaleOrphan(const OperationContext& context, const Inode& ino
 // needs the file, and the caller deletes it.
 [[nodiscard]] bool MakeOrphan(OperationContext& context, uint64_t remover, Inode* inode);
 // After an open of the file was closed. Frees an orphan that nobody has open any more, unless it is
-// kept. A step frees nothing, because it may be lost: it leaves the orphan to FreeKeptOrphans.
+// kept. A step may be lost, so it asks for the log: no quota may count a file that has gone.
 void ReleaseOrphan(OperationContext& context, const pb::FileRef& file);
 // After an open of the file went with the state of `client_id`.
 void LoseOrphan(OperationContext& context, const pb::FileRef& file, uint64_t client_id);

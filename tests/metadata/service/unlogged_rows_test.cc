@@ -3,6 +3,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "metadata/client/shards/settlement.h"
 #include "metadata/fsck/check.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
@@ -141,21 +142,29 @@ TEST_CASE("steps: who removes a file knows who has it open") {
   h.Purge();
   const int before = h.node.proposals;
   h.Ok(WithSlot(h.session, 5, PutFile(h.file)));  // it lives on
-  h.Ok(h.Closing(6, opened.results(1).open().stateid()));
   CHECK(h.node.proposals == before);
+  h.Ok(h.Closing(6, opened.results(1).open().stateid()));
   h.Purge();
   CHECK(h.Find(7) == pb::FS_STALE);
 }
 
-TEST_CASE("steps: an unlinked file is stale from its last close, before the job comes") {
+TEST_CASE(
+    "steps: an unlinked file is stale and off its quotas from its last close, without a job") {
   Files h;
+  pb::Operation put;
+  put.mutable_put_quota()->mutable_record()->mutable_limit()->set_files(2);  // the root and "file"
+  REQUIRE(h.Run(SegmentFor(kFs, put)).value()->results(0).error() == pb::FS_OK);
   const pb::Stateid open = h.Ok(OnRoot(h.session, 3, OpenIt())).results(1).open().stateid();
   h.Ok(OnRoot(h.session, 4, Remove("file")));
-  const int before = h.node.proposals;
-  h.Ok(h.Closing(5, open));
-  const Answer again = h.Run(OnFile(h.session, 6, h.file, OpenCurrent(1, "owner")));
+  const auto create = [&](uint32_t sequence) {
+    const pb::Operation next = Open("next", 3, "owner", pb::Open::GUARDED);
+    return h.Run(OnRoot(h.session, sequence, next)).value()->results(1).error();
+  };
+  CHECK(create(5) == pb::FS_DQUOT);
+  h.Ok(h.Closing(6, open));
+  const Answer again = h.Run(OnFile(h.session, 7, h.file, OpenCurrent(1, "owner")));
   CHECK(again.value()->results(0).error() == pb::FS_STALE);
-  CHECK(h.node.proposals == before);
+  CHECK(create(8) == pb::FS_OK);
 }
 
 TEST_CASE("steps: the last close of a kept file is logged, because it changes quotas") {
