@@ -1,6 +1,5 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
-include(Compiler)
 project(openefs VERSION 0.3.0 LANGUAGES C CXX)
 
 include(Toolchain)
@@ -25,6 +24,7 @@ target_link_libraries(openefs_control PRIVATE Boost::url)
 include(Console)
 add_subdirectory(csi)
 openefs_library(host HEADERS_OF control DEPS openefs_metadata openefs_server openefs_control openefs_csi)
+target_link_libraries(openefs_host PRIVATE Boost::url)  # whose macros the precompiled headers have
 add_subdirectory(cli)
 include(Pgo)
 include(Package)

@@ -6,15 +6,20 @@
 # program that is already built. Nothing runs as root. With the capability NET_ADMIN, take-addresses uses `net-admin`.
 ARG BASE_IMAGE=debian:bookworm-slim
 
+# Debian lacks GCC 16 and CMake 4.4, so `./do` takes them from conda-forge.
+FROM mambaorg/micromamba:2 AS micromamba
+
 FROM ${BASE_IMAGE} AS build
 WORKDIR /src
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
 COPY do ./
-RUN ./do setup build && apt-get install -y -qq --no-install-recommends git python3 >/dev/null
+COPY tests/tools/get tests/tools/
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git python3 >/dev/null && ./do setup build
 COPY . ./
 # The context has Git's references, for the commit in `--version`, but no objects. Its build/ is for deploy/Dockerfile.
 RUN rm -rf build && if [ -e .git/HEAD ]; then mkdir -p .git/objects .git/refs; fi && \
-    cmake --preset release -DOPENEFS_TESTS=OFF && cmake --build build/release --target openefs_package_files && \
-    cmake --install build/release --prefix /release >/dev/null && /release/openefs/install --root /image
+    ./do build release openefs_package_files && \
+    ./do exec cmake --install build/release --prefix /release >/dev/null && /release/openefs/install --root /image
 
 FROM ${BASE_IMAGE}
 RUN apt-get update -qq && \

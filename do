@@ -1,13 +1,12 @@
 #!/usr/bin/env bash
-# One-word commands for everything. `./do dev` and `./do test` work on a fresh Debian 12 or 13 as root or with sudo.
+# One-word commands for everything. `./do dev` and `./do test` work on a fresh Debian 12 or 13 as root or with sudo, given
+# GCC 16, CMake 4.4 and Node.js 26, or micromamba to install them.
 set -euo pipefail
 cd "$(dirname "$0")"
 
-# Packages are written as in a Depends field. The unversioned clang and Boost of Debian 12 are too old.
-tools=(
-  build-essential cmake ninja-build pkg-config ccache mold rpcsvc-proto protobuf-compiler protobuf-compiler-grpc
-  'clang (>= 1:16) | clang-16'
-)
+# Packages are written as in a Depends field. The unversioned Boost of Debian 12 is too old.
+tools=(build-essential ninja-build pkg-config ccache mold rpcsvc-proto protobuf-compiler protobuf-compiler-grpc)
+llvm_packages=(clang-22 libclang-rt-22-dev)
 libraries=(
   'libboost-dev (>= 1.81) | libboost1.81-dev' 'libboost-context-dev (>= 1.81) | libboost-context1.81-dev'
   'libboost-url-dev (>= 1.81) | libboost-url1.81-dev'
@@ -15,7 +14,7 @@ libraries=(
   prometheus-cpp-dev libspdlog-dev libfmt-dev libyaml-cpp-dev libjemalloc-dev
   libcurl4-openssl-dev libmnl-dev libldns-dev libcbor-dev libexpat1-dev libzstd-dev
 )
-packages=("${tools[@]}" "${libraries[@]}" libcli11-dev catch2 'libclang-rt-dev (>= 1:16) | libclang-rt-16-dev')
+packages=("${tools[@]}" "${libraries[@]}" libcli11-dev catch2)
 # What the tests with a real Linux client, with clients of the API and with a browser need besides.
 test_packages=(
   user-mode-linux nfs-common iproute2 nftables tcpdump kmod git make fio rsync attr sqlite3 python3 python3-boto3 awscli stunnel4 openssl curl
@@ -23,9 +22,7 @@ test_packages=(
   systemd procps libarchive-tools qemu-utils
 )
 format_package='clang-format-16 | clang-format (>= 1:16)'
-lint_packages=('clang-tidy (>= 1:16) | clang-tidy-16' "$format_package" shellcheck pyflakes3 mypy git)
-# Another build of Node.js brings its own npm, and conflicts with Debian's.
-command -v npm >/dev/null || lint_packages+=(nodejs npm)
+lint_packages=(clang-tidy-22 "$format_package" shellcheck pyflakes3 mypy git)
 test_packages+=("${lint_packages[@]}")
 
 # What makes the packages.
@@ -53,6 +50,7 @@ usage() {
 ./do image [PRESET]    build the container image of the Helm chart, as an archive to load or push; arm64 cross-builds it
 ./do format            format the sources; ./do format check only tells
 ./do lint [FILE...]    lint the given files, or all that tests/lint/exempt.txt does not list
+./do exec COMMAND...   run a command with the GCC, CMake and Node.js that these commands use
 ./do clean             remove build/
 USAGE
 }
@@ -91,22 +89,45 @@ install_missing() {
   fail "apt could not install the packages. docs/operators/platforms.md lists the supported systems"
 }
 
+# Where the program is missing or older, this puts conda-forge's in front of it.
+use_tool() {  # NAME LEAST_VERSION VERSION_COMMAND...
+  local name=$1 least=$2 version directory
+  shift 2
+  version=$("$@" 2>/dev/null | grep -Eo -m 1 '[0-9]+(\.[0-9]+)+') || true
+  [[ $(printf '%s\n' "$least" "$version" | sort -V | head -n 1) != "$least" ]] || return 0
+  command -v micromamba >/dev/null ||
+    fail "openefs needs $name $least, and this system has ${version:-none}. Install it, or micromamba, which then fetches it"
+  directory=$(tests/tools/get "$name")
+  PATH=$directory/commands:$PATH
+}
+
+use_compiler() {
+  use_tool gcc 16 c++ -dumpfullversion
+  use_tool cmake 4.4 cmake --version
+}
+
+use_node() { use_tool node 26 node --version; }
+
 # Several of these libraries conflict with their native packages, so cross-build in a container.
 install_arm64() {
   [[ $(dpkg --print-architecture) != arm64 ]] || fail "the preset arm64 is a cross build. On this machine, run ./do build"
   local foreign
   mapfile -t foreign < <(printf '%s\n' "${libraries[@]}" | sed 's/-dev\b/&:arm64/g')
   dpkg --print-foreign-architectures | grep -qx arm64 || as_root dpkg --add-architecture arm64
-  install_missing "${tools[@]}" "${foreign[@]}" libcli11-dev crossbuild-essential-arm64 qemu-user-static
+  install_missing "${tools[@]}" clang-22 "${foreign[@]}" libcli11-dev crossbuild-essential-arm64 qemu-user-static
 }
 
 setup() {
   install_missing "${packages[@]}" "${test_packages[@]}" "${package_packages[@]}"
+  use_compiler
+  use_node
 }
 
 build() {
   local preset=${1:-release}; shift || true
   if [[ $preset == arm64 ]]; then install_arm64; else install_missing "${packages[@]}"; fi
+  [[ " asan tsan fuzz coverage " != *" $preset "* ]] || install_missing "${llvm_packages[@]}"
+  use_compiler
   [[ -f build/$preset/build.ninja ]] || cmake --preset "$preset" >/dev/null
   ninja -C "build/$preset" "$@"
 }
@@ -162,6 +183,7 @@ long_part() {  # PART [CTEST_ARGUMENT...]
   [[ " damage promises " != *" $part "* ]] || install_missing btrfs-progs e2fsprogs
   [[ $part != runbooks ]] || install_missing dbus fpart rclone
   [[ $part != guests ]] || install_missing acl nfs-kernel-server
+  [[ " upgrade kubernetes packages " != *" $part "* ]] || install_missing 'clang-16 | clang (>= 1:16)'  # builds earlier releases
   [[ $part != s3 ]] || install_missing ceph-mon ceph-osd radosgw
   case $part in
     benches) build release benches ;;
@@ -197,12 +219,13 @@ long_part() {  # PART [CTEST_ARGUMENT...]
 
 checks() {  # release-check|test-long [OPTION...]
   install_missing python3 git
+  use_compiler
   exec tests/checks/checks.py "$@"
 }
 
 command=${1:-help}; shift || true
 case $command in
-  setup) if [[ ${1:-} == build ]]; then install_missing "${packages[@]}"; else setup; fi ;;
+  setup) if [[ ${1:-} == build ]]; then install_missing "${packages[@]}"; use_compiler; else setup; fi ;;
   build) build "$@" ;;
   dev)
     build release openefs >&2
@@ -228,7 +251,8 @@ case $command in
     [[ ${1:-} == arm64 ]] || install_missing "${packages[@]}"
     install_missing "${package_packages[@]}"
     if [[ ${1:-} == pgo ]]; then
-      install_missing 'llvm (>= 1:16) | llvm-16' 'lld (>= 1:16) | lld-16' python3 iproute2
+      install_missing "${llvm_packages[@]}" llvm-22 lld-22 python3 iproute2
+      use_compiler
       deploy/package/train
     fi
     build "${1:-release}" openefs_package_files
@@ -243,7 +267,14 @@ case $command in
   format) format "$@" ;;
   lint)
     install_missing "${packages[@]}" "${lint_packages[@]}"
+    use_compiler
+    use_node
     tests/lint/lint.py "$@"
+    ;;
+  exec)
+    use_compiler
+    [[ ${1:-} == cmake ]] || use_node
+    exec "$@"
     ;;
   clean) rm -rf build ;;
   help | -h | --help) usage ;;

@@ -1,7 +1,7 @@
 # The console's files become part of the program. Included, this file adds them to openefs_control; the build then
 # runs it as a script (cmake -P) whenever one of them has changed.
 if(CMAKE_SCRIPT_MODE_FILE)
-  cmake_minimum_required(VERSION 3.25)
+  cmake_minimum_required(VERSION 4.4)
   set(entries "")
   foreach(file ${FILES})
     file(RELATIVE_PATH name ${FOLDER} ${file})

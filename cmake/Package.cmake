@@ -47,4 +47,5 @@ install(DIRECTORY ${deploy}/config/ DESTINATION ${usr}/share/doc/openefs/example
 
 # Boost and CLI11 are compiled into the program; a header of each identifies its package.
 install(CODE "execute_process(COMMAND \"${deploy}/package/bundle.py\" \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/openefs\"
-  ${CMAKE_LIBRARY_ARCHITECTURE} /usr/include/boost/version.hpp /usr/include/CLI/CLI.hpp COMMAND_ERROR_IS_FATAL ANY)")
+  ${CMAKE_LIBRARY_ARCHITECTURE} /usr/include/boost/version.hpp /usr/include/CLI/CLI.hpp
+  --runtime \"${OPENEFS_RUNTIME}\" --compiler-version ${CMAKE_CXX_COMPILER_VERSION} COMMAND_ERROR_IS_FATAL ANY)")

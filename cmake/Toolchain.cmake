@@ -1,42 +1,58 @@
 # Compiler, warnings, sanitizers and linker: one place for everything that is not a dependency.
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  message(FATAL_ERROR
-    "g++ ${CMAKE_CXX_COMPILER_VERSION} miscompiles C++20 coroutines; use clang 16 or newer")
-endif()
-
 string(REGEX MATCH "^[0-9]+" OPENEFS_COMPILER_MAJOR "${CMAKE_CXX_COMPILER_VERSION}")
+set(least_GNU 16)
+set(least_Clang 22)  # for the presets that need LLVM
+if(NOT OPENEFS_COMPILER_MAJOR GREATER_EQUAL "${least_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "openefs needs GCC ${least_GNU}, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_ID} "
+    "${CMAKE_CXX_COMPILER_VERSION}. Remove ${PROJECT_BINARY_DIR}, and see docs/operators/platforms.md")
+endif()
 
 option(OPENEFS_TESTS "Build the tests" ON)
 option(OPENEFS_FUZZ "Build the libFuzzer targets" OFF)
 option(OPENEFS_COVERAGE "Instrument for source coverage" OFF)
 set(OPENEFS_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_CXX_FLAGS_DEBUG "-O0 -gline-tables-only")
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and the scan preprocesses every file
+set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
 # NDEBUG concerns the assertions of libraries, which the other presets keep. OPENEFS_CHECK is always on.
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -gline-tables-only")
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -g1")
 
 # Newer compilers and libraries bring new warnings, which must not stop a user's build. So warnings are errors only
 # with the toolchain of CI.
 cmake_host_system_information(RESULT distribution QUERY DISTRIB_VERSION_CODENAME)
-string(COMPARE EQUAL "${distribution} ${CMAKE_CXX_COMPILER_ID} ${OPENEFS_COMPILER_MAJOR}" "bookworm Clang 16" is_toolchain_of_ci)
+string(COMPARE EQUAL "${distribution} ${OPENEFS_COMPILER_MAJOR}" "bookworm ${least_${CMAKE_CXX_COMPILER_ID}}" is_toolchain_of_ci)
 option(OPENEFS_WERROR "Treat warnings as errors" ${is_toolchain_of_ci})
-set(OPENEFS_TEST_WARNINGS -Wall -Wextra)
+# A designated initializer leaves out the fields that keep their defaults.
+set(OPENEFS_TEST_WARNINGS -Wall -Wextra -Wno-missing-field-initializers)
 if(OPENEFS_WERROR)
   list(APPEND OPENEFS_TEST_WARNINGS -Werror)
 endif()
-if(OPENEFS_COMPILER_MAJOR GREATER_EQUAL 18)
-  # A designated initializer leaves out the fields that keep their defaults.
-  list(APPEND OPENEFS_TEST_WARNINGS -Wno-missing-field-initializers)
-endif()
-set(OPENEFS_WARNINGS ${OPENEFS_TEST_WARNINGS} -Wthread-safety)
+set(OPENEFS_WARNINGS ${OPENEFS_TEST_WARNINGS})
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND OPENEFS_COMPILER_MAJOR GREATER_EQUAL 18)
-  # Newer versions mangle some templates unlike g++, so they miss the instances in Debian's Abseil.
+set(OPENEFS_RUNTIME ${PROJECT_BINARY_DIR}/runtime)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  list(APPEND OPENEFS_WARNINGS -Wthread-safety)
+  # Newer versions mangle some templates unlike the g++ that built Debian's Abseil, and so miss its instances.
   add_compile_options(-fclang-abi-compat=17)
+else()
+  # Debian's Abseil includes <ciso646>. In a batch (Unity.cmake), GCC takes each source file for a header.
+  add_compile_options(-Wno-cpp -Wno-subobject-linkage)
+  # These guess, and take StatusOr, variants and references into registries for faults.
+  set(guesses -Wno-maybe-uninitialized -Wno-free-nonheap-object -Wno-dangling-reference)
+  list(APPEND OPENEFS_TEST_WARNINGS ${guesses})
+  list(APPEND OPENEFS_WARNINGS ${guesses})
+  add_compile_options(--param=ggc-min-heapsize=1000000)  # the compiler collects no garbage below 1 GB
+  # The compiler's libraries are newer than the system's. Programs, packages and images take them from this folder.
+  foreach(name libstdc++.so.6 libgcc_s.so.1)
+    execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${name} OUTPUT_VARIABLE library OUTPUT_STRIP_TRAILING_WHITESPACE)
+    configure_file(${library} ${OPENEFS_RUNTIME}/${name} COPYONLY)
+  endforeach()
+  set(CMAKE_BUILD_RPATH ${OPENEFS_RUNTIME})
 endif()
 add_compile_options(-fno-omit-frame-pointer)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
@@ -46,9 +62,9 @@ else()
   # is never fused with an addition.
   add_compile_options(-fsigned-char -ffp-contract=off)
 endif()
-# A small request allocates many objects and often calls shared libraries. jemalloc frees an object
-# faster when it is told the size, and it keeps more coroutine frames at hand than Asio's cache of two.
-add_compile_options(-fPIE -fno-plt -fsized-deallocation)
+# A small request allocates many objects and often calls shared libraries. jemalloc keeps more coroutine frames at hand
+# than Asio's cache of two.
+add_compile_options(-fPIE -fno-plt)
 add_link_options(-pie)
 add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION
   BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING)

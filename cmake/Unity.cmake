@@ -6,8 +6,8 @@
 # file run `cmake --preset` again; if the error stays, change that name.
 
 # Bytes of source in a batch. They bound what a change to one file compiles again.
-set(OPENEFS_BATCH_BYTES 40000)
-set(OPENEFS_UNOPTIMIZED_BATCH_BYTES 100000)
+set(OPENEFS_BATCH_BYTES 200000)
+set(OPENEFS_UNOPTIMIZED_BATCH_BYTES 300000)
 
 # Sets `result` to the names that `file` declares in unnamed namespaces. The format puts those in column 1.
 function(openefs_private_names file result)
@@ -29,21 +29,19 @@ function(openefs_private_names file result)
   set(${result} ${names} PARENT_SCOPE)
 endfunction()
 
-# openefs_unity(target batch_bytes): each source joins the first batch of its directory that fits.
+# openefs_unity(target batch_bytes): each source joins the first batch that fits.
 function(openefs_unity target batch_bytes)
   get_target_property(sources ${target} SOURCES)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${OPENEFS_PRECOMPILE} UNITY_BUILD_MODE GROUP)
   foreach(source ${sources})
     cmake_path(ABSOLUTE_PATH source)
-    cmake_path(GET source PARENT_PATH directory)
-    file(RELATIVE_PATH directory ${PROJECT_SOURCE_DIR} ${directory})
     file(SIZE ${source} bytes)
     file(READ ${source} code)
     string(REGEX REPLACE "// [^\n]*|(\\.|->|::)[A-Za-z0-9_]+" " " code "${code}")  # comments and members
     set(number 0)
     while(TRUE)
       math(EXPR number "${number} + 1")
-      string(MAKE_C_IDENTIFIER ${directory}_${number} batch)
+      set(batch batch_${number})
       math(EXPR total "0${${batch}_bytes} + ${bytes}")
       if(total GREATER batch_bytes AND total GREATER bytes)
         continue()

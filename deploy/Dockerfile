@@ -21,6 +21,8 @@ RUN apt-get update -qq && \
 ARG PROGRAM=build/release/cli/openefs
 COPY deploy/image/node deploy/image/healthy deploy/image/take-addresses /usr/local/bin/
 COPY ${PROGRAM} /usr/local/bin/openefs
+COPY build/*/runtime/ /usr/local/lib/
+RUN ldconfig
 USER openefs
 # Where `openefs dev` keeps its state, and commands beside it (docker exec ... openefs fs create) look for it.
 WORKDIR /var/lib/openefs

@@ -38,8 +38,9 @@ absl::Status DecodeReplyHeader(xdr::Reader& reader) {
   if (reader.U32() != 1) return absl::InternalError("the server sent a call instead of a reply");
   const uint32_t reply_stat = reader.U32();
   if (reply_stat != 0) {
+    const uint32_t reject_stat = reader.U32();
     return absl::InternalError(absl::StrCat("the server denied the RPC call (reject_stat ",
-                                            reader.U32(), ", ", reader.U32(),
+                                            reject_stat, ", ", reader.U32(),
                                             "): check the export's security flavor and --uid"));
   }
   reader.U32();

@@ -31,8 +31,13 @@
 
 #ifdef __clang__
 #pragma clang optimize off
+#else
+#pragma GCC push_options
+#pragma GCC optimize("O0")
 #endif
 #include <CLI/CLI.hpp>
 #ifdef __clang__
 #pragma clang optimize on
+#else
+#pragma GCC pop_options
 #endif

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Adds the libraries that RELEASE/bin/openefs needs to RELEASE, with their loader, their list and their licences.
 
-The files come unchanged from this system's packages. Nothing is executed, so they may be of another architecture.
+The files come unchanged from this system's packages, and from GCC. Nothing is executed, so they may be of another architecture.
 """
 
 import argparse
@@ -17,7 +17,7 @@ C_LIBRARY_PARTS = ["libnss_compat.so.2", "libnss_hesiod.so.2", "libanl.so.1", "l
                    "librt.so.1", "libutil.so.1"]
 LIST_HEADING = """\
 # The libraries in lib/ or compiled into the program, from {system}. Each has its licence in licenses/PACKAGE.
-# On that system, `apt-get source SOURCE=SOURCE_VERSION` gets the source code.
+# On that system, `apt-get source SOURCE=SOURCE_VERSION` gets the source code. That of gcc is GCC's release.
 # licenses/console has the licences of the console's scripts and fonts.
 #
 # PACKAGE VERSION SOURCE SOURCE_VERSION FILE...
@@ -34,20 +34,19 @@ def needed_by(files: list[Path]) -> set[str]:
     return set(re.findall(r"\(NEEDED\).*\[(.+)\]", output_of("readelf", "--dynamic", *files)))
 
 
-def find_library(name: str, triplet: str) -> Path:
-    directories = [Path("/usr/lib", triplet), Path("/lib", triplet)]
+def find_library(name: str, directories: list[Path]) -> Path:
     for directory in directories:
         if (directory / name).exists():
             return (directory / name).resolve()
-    sys.exit(f"bundle: {name} is not in {directories[0]}; only libraries of the system's packages can be bundled")
+    sys.exit(f"bundle: {name} is not in {directories[-1]}; only libraries of the system's packages can be bundled")
 
 
-def find_libraries(program: Path, triplet: str) -> dict[str, Path]:
+def find_libraries(program: Path, directories: list[Path]) -> dict[str, Path]:
     """Returns the transitive dependencies by soname. The C library depends on the loader, so that is among them."""
     found: dict[str, Path] = {}
     names = needed_by([program]) | set(C_LIBRARY_PARTS)
     while names:
-        found |= {name: find_library(name, triplet) for name in names}
+        found |= {name: find_library(name, directories) for name in names}
         names = needed_by([found[name] for name in names]) - found.keys()
     return found
 
@@ -89,15 +88,29 @@ def describe_packages(libraries: dict[str, Path], headers: list[Path], release: 
     (release / "libraries.txt").write_text("".join(lines), encoding="utf-8")
 
 
+def describe_runtime(names: list[str], version: str, release: Path) -> None:
+    # Debian's own GCC has the same licence.
+    shutil.copyfile("/usr/share/doc/libstdc++6/copyright", release / "licenses/gcc")
+    with (release / "libraries.txt").open("a", encoding="utf-8") as listing:
+        print("gcc", version, "gcc", version, *sorted(names), file=listing)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("release", metavar="RELEASE", type=Path)
     parser.add_argument("triplet", metavar="TRIPLET", help="of the program's architecture, such as aarch64-linux-gnu")
     parser.add_argument("headers", metavar="HEADER", type=Path, nargs="*", help="one of each library that is compiled in")
+    parser.add_argument("--runtime", type=Path, required=True, help="the folder with GCC's libraries; a build by clang has none")
+    parser.add_argument("--compiler-version", required=True)
     arguments = parser.parse_args()
-    libraries = find_libraries(arguments.release / "bin/openefs", arguments.triplet)
+    runtime = arguments.runtime.resolve()
+    directories = [runtime, Path("/lib", arguments.triplet), Path("/usr/lib", arguments.triplet)]
+    libraries = find_libraries(arguments.release / "bin/openefs", directories)
     copy_libraries(libraries, arguments.release)
-    describe_packages(libraries, arguments.headers, arguments.release)
+    of_system = {name: file for name, file in libraries.items() if file.parent != runtime}
+    describe_packages(of_system, arguments.headers, arguments.release)
+    if of_compiler := [name for name in libraries if name not in of_system]:
+        describe_runtime(of_compiler, arguments.compiler_version, arguments.release)
 
 
 if __name__ == "__main__":

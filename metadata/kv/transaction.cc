@@ -1,6 +1,7 @@
 #include "metadata/kv/transaction.h"
 
 #include <iterator>
+#include <utility>
 
 #include "absl/strings/escaping.h"
 #include "common/check.h"
@@ -146,7 +147,7 @@ std::vector<std::string> KeysUnder(const Transaction& txn, const std::string& pr
 void CorruptRecord(absl::string_view key) {
   Log(LogLevel::kError, "metadata.corrupt_record", {{"key", absl::BytesToHexString(key)}});
   OPENEFS_CHECK(!"a record of the metadata store parses");
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 }  // namespace openefs::metadata

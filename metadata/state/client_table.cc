@@ -1,6 +1,7 @@
 #include "metadata/state/client_table.h"
 
 #include <algorithm>
+#include <bit>
 #include <vector>
 
 #include "common/check.h"
@@ -122,7 +123,7 @@ FileSystemId FileSystemOfResults(const Transaction& txn, const std::string& pref
 bool IsToPurge(uint64_t verifier) {
   constexpr uint64_t kTooManyNs = 1'000'000'001;
   return verifier == ~uint64_t{0} || verifier == kTooManyNs ||
-         verifier == __builtin_bswap32(uint32_t{kTooManyNs});
+         verifier == std::byteswap(uint32_t{kTooManyNs});
 }
 
 // A host gets a new verifier whenever it starts, so one that comes back after another belongs to a

@@ -16,12 +16,12 @@ constexpr size_t PaddingOf(size_t bytes) { return (4 - bytes % 4) % 4; }
 uint32_t LoadU32(const char* from) {
   uint32_t value;
   std::memcpy(&value, from, sizeof value);
-  if constexpr (std::endian::native == std::endian::little) value = __builtin_bswap32(value);
+  if constexpr (std::endian::native == std::endian::little) value = std::byteswap(value);
   return value;
 }
 
 void StoreU32(uint32_t value, char* to) {
-  if constexpr (std::endian::native == std::endian::little) value = __builtin_bswap32(value);
+  if constexpr (std::endian::native == std::endian::little) value = std::byteswap(value);
   std::memcpy(to, &value, sizeof value);
 }
 

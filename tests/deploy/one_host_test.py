@@ -7,7 +7,6 @@ usage: one_host_test.py PACKAGE_DIRECTORY OPENEFS_BINARY
 import json
 import os
 import pathlib
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -124,8 +123,7 @@ class OneHostTest(package_test.HostsCase):
         return lab.wait_for(look, "healthy, and " + safety, limit_s=GROWTH_SECONDS)
 
     def start_client(self, address, max_io_address):
-        compiler = next(filter(shutil.which, ("cc", "gcc", "clang-16", "clang")))
-        lab.run(compiler, "-O1", "-o", str(self.talk / "load"), os.path.join(os.path.dirname(GUEST), "tools", "load.c"))
+        lab.run("cc", "-O1", "-o", str(self.talk / "load"), os.path.join(os.path.dirname(GUEST), "tools", "load.c"))
         self.client = subprocess.Popen(
             [GUEST, "--net", self.lab.net, address + ":/", "bash", "-c", CLIENT, "client", self.talk, max_io_address],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,

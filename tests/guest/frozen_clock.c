@@ -9,7 +9,7 @@
 // NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
 int clock_gettime(clockid_t clock, struct timespec* now) {
   const int result = (int)syscall(SYS_clock_gettime, clock, now);
-  const char* path = clock == CLOCK_BOOTTIME ? getenv("FROZEN_CLOCK") : NULL;
+  const char* path = clock == CLOCK_BOOTTIME ? getenv("FROZEN_CLOCK") : nullptr;
   struct stat lost;
   if (result == 0 && path != NULL && stat(path, &lost) == 0) now->tv_sec -= lost.st_size;
   return result;

@@ -56,7 +56,7 @@ lab_require() {
     command -v "$tool" >/dev/null || PATH=$PATH:/usr/sbin:/sbin command -v "$tool" >/dev/null ||
       lab_skip "$tool is not installed (apt-get install user-mode-linux nfs-common iproute2 kmod util-linux)"
   done
-  LAB_COMPILER=$(command -v cc || command -v gcc || command -v clang-16 || command -v clang) ||
+  LAB_COMPILER=$(command -v cc) ||
     lab_skip "no C compiler is installed (apt-get install build-essential)"
   [[ -d /usr/lib/uml/modules ]] || lab_skip "no modules of user-mode Linux in /usr/lib/uml/modules"
   [[ -c /dev/net/tun && -w /dev/net/tun ]] || lab_skip "/dev/net/tun is not there or not writable: guests would have no network"

@@ -10,13 +10,12 @@ import json
 import os
 import re
 import shlex
-import shutil
 import subprocess
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-PROGRAM = shutil.which("clang-tidy-16") or "clang-tidy"
+PROGRAM = "clang-tidy-22"
 CONFIG = Path(".clang-tidy")
 BUILD = Path("build/lint/cmake")  # its own, so that a build can run at the same time
 # Entries are named by content, so all checkouts share them.
@@ -24,11 +23,13 @@ CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "openef
 PROTO_FOLDERS = [Path("proto"), Path("csi/protocol"), Path("tests/releases/logs")]
 # A clash that `batches_of` has not foreseen costs a retry of the batch.
 BATCH_FILES = 64
+# The build has reported the others, but GCC does not check which mutexes are held.
+WARNINGS = ["-Wno-everything", "-Wthread-safety"]
 
 
 def cxx_flags() -> list[str]:
     """Returns the macros and include paths of all targets together: headers and fuzzers have no compile command."""
-    flags = ["-xc++", "-std=c++20", "-fsized-deallocation"]
+    flags = ["-xc++", "-std=c++23"]
     for entry in json.loads((BUILD / "compile_commands.json").read_text()):
         words = shlex.split(entry["command"].replace(" -isystem ", " -isystem"))
         flags += [word for word in words if word.startswith(("-D", "-I", "-isystem"))]
@@ -82,7 +83,7 @@ def check_batch(batch: list[Path], flags: list[str], entries: dict[Path, Path]) 
         unit.writelines(f'#include "{path.resolve()}"\n' for path in batch)
         unit.flush()
         command = [PROGRAM, "--quiet", f"--config-file={CONFIG}", f"--header-filter=(^|/)({names})$", unit.name]
-        done = subprocess.run([*command, "--", "-w", *flags], capture_output=True, text=True, errors="replace")
+        done = subprocess.run([*command, "--", *WARNINGS, *flags], capture_output=True, text=True, errors="replace")
     if "[clang-diagnostic-error]" in done.stdout and len(batch) > 1:
         # Two files may define the same private name. A real error remains when its file is checked alone.
         middle = len(batch) // 2
@@ -118,4 +119,4 @@ def check_cxx(files: list[Path]) -> bool:
 
 
 def check_c(files: list[Path]) -> bool:
-    return check(files, ["-xc"], batch_files=1)  # each C file is a program of its own
+    return check(files, ["-xc", "-std=gnu23"], batch_files=1)  # each C file is a program of its own

@@ -2,6 +2,7 @@
 
 import pathlib
 import shlex
+import shutil
 import subprocess
 import sys
 
@@ -20,9 +21,10 @@ class System:
         self.compiler_cache = ROOTS / f"{name}.ccache"  # outlives the system
 
     def make(self):
-        """Installs only what a user needs for `git clone`."""
+        """Installs only what a user needs for `git clone`, and micromamba for the compiler."""
         self.compiler_cache.mkdir(parents=True, exist_ok=True)
         subprocess.run([HERE / "root", "make", self.directory, self.suite, "git", "ca-certificates"], check=True)
+        shutil.copy(shutil.which("micromamba") or sys.exit("micromamba is not on the PATH"), self.directory / "usr/local/bin")
 
     def command(self, *words):
         """The command line that runs `words` in the system's source tree."""
@@ -41,7 +43,7 @@ class System:
         """A script that runs the program on the host, with the system's libraries."""
         libraries = self.directory / "usr" / "lib" / f"{machine}-linux-gnu"
         emulator = [self.directory / "usr/bin/qemu-aarch64-static"] if machine == "aarch64" else []
-        words = [*emulator, next(libraries.glob("ld-linux-*.so.*")), "--library-path", libraries, program]
+        words = [*emulator, next(libraries.glob("ld-linux-*.so.*")), "--library-path", f"{program.parents[1]}/runtime:{libraries}", program]
         script = self.directory / "openefs"
         script.write_text(f'#!/bin/sh\nexec {shlex.join(map(str, words))} "$@"\n')
         script.chmod(0o755)

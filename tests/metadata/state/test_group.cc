@@ -61,8 +61,7 @@ pb::OperationResult TestGroup::Run(std::vector<pb::Operation> operations, uint32
   return response.results(response.results_size() - 1);
 }
 
-template <typename Run>
-TestGroup::Work TestGroup::Try(pb::SegmentRequest request, Run run) {
+TestGroup::Work TestGroup::Try(pb::SegmentRequest request, auto run) {
   request.set_group(group_);
   Transaction txn(machine_.Snapshot());
   const absl::flat_hash_set<uint64_t> out(lapsed.begin(), lapsed.end());

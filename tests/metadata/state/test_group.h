@@ -59,8 +59,7 @@ class TestGroup {
 
  private:
   // On what there is now; nothing is kept.
-  template <typename Run>
-  Work Try(pb::SegmentRequest request, Run run);
+  Work Try(pb::SegmentRequest request, auto run);
 
   const GroupId group_;
   KvEngine* const engine_;  // the machine's

@@ -81,7 +81,8 @@ void SnapshotTraffic::OnCheckpoint(const SnapshotNews& news, replication::Group&
   if (auto status = replication::RemoveWhole(job->directory); !status.ok()) {
     throw Violation("a checkpoint cannot be removed: " + status.ToString());
   }
-  send_(job->follower, *std::move(parcel), [this, job = *std::move(job)](bool sent) {
+  const auto follower = job->follower;
+  send_(follower, *std::move(parcel), [this, job = *std::move(job)](bool sent) {
     SnapshotNews outcome;
     outcome.group = job.group;
     outcome.kind = SnapshotNews::Kind::kSent;

@@ -45,10 +45,10 @@ class Connection final : public metadata::MetadataClient {
 };
 
 // Metadata node 1, alone.
-class Cluster {
+class Enrolling {
  public:
   // `other`: the address of metadata node 3, of which this one tells.
-  explicit Cluster(std::string other = "") : other_(std::move(other)) {
+  explicit Enrolling(std::string other = "") : other_(std::move(other)) {
     REQUIRE(MakeRootKey(root_key_file()).ok());
     root_key_ = LoadRootKey(root_key_file()).value();
     const int64_t now_ms = SystemClock::Get()->WallMs();
@@ -64,7 +64,7 @@ class Cluster {
     group.AdvanceMs(now_ms - static_cast<int64_t>(GetClusterState(group)->time_ms()));
     Serve();
   }
-  ~Cluster() {
+  ~Enrolling() {
     service_->Stop();
     server_->Stop();
   }
@@ -149,7 +149,7 @@ const HostRequest kDisk{"az-b", {{Role::kDataNode}}};
 }  // namespace
 
 TEST_CASE("a token for one host serves that host for a while, and no other") {
-  Cluster cluster;
+  Enrolling cluster;
   metadata::RecordStore records(&cluster.group);
   const JoinToken token = cluster.NewToken(kHourMs, 1);
   for (int i = 0; i < 2; ++i) CHECK(Enrol(token, kDisk).ok());
@@ -164,7 +164,7 @@ TEST_CASE("a token for one host serves that host for a while, and no other") {
 }
 
 TEST_CASE("one host does not pose as many, nor as one of another zone") {
-  Cluster cluster;
+  Enrolling cluster;
   const JoinToken token = cluster.NewToken(kHourMs, 1, {"datanode"});
   HostRequest disks = kDisk;
   disks.roles.resize(kMaxHostRoles, kDisk.roles.front());
@@ -176,7 +176,7 @@ TEST_CASE("one host does not pose as many, nor as one of another zone") {
 }
 
 TEST_CASE("a token counts the certificates of two equal requests that come at once") {
-  Cluster cluster;
+  Enrolling cluster;
   const JoinToken token = cluster.NewToken(kHourMs, 1);
   const auto use = [&, now_ms = SystemClock::Get()->WallMs()](metadata::MetadataClient& client) {
     metadata::RecordStore records(&client);
@@ -188,7 +188,7 @@ TEST_CASE("a token counts the certificates of two equal requests that come at on
 }
 
 TEST_CASE("a token for data nodes gives neither another role nor the root key") {
-  Cluster cluster;
+  Enrolling cluster;
   JoinToken token = cluster.NewToken(kHourMs, 1, {"datanode"});
   token.roles.clear();  // its holder can write what it likes
   for (const Role role : {Role::kMetadata, Role::kFrontend, Role::kControl}) {
@@ -207,7 +207,7 @@ TEST_CASE("a token for data nodes gives neither another role nor the root key") 
 }
 
 TEST_CASE("a host with a token becomes what it asks for") {
-  Cluster cluster;
+  Enrolling cluster;
   const JoinToken token = JoinToken::Parse(cluster.NewToken().ToString()).value();
   const absl::StatusOr<Enrolled> host =
       Enrol(token,
@@ -244,7 +244,7 @@ TEST_CASE("a host with a token becomes what it asks for") {
 }
 
 TEST_CASE("hosts join a cluster whose NFS clients trust an authority from before") {
-  Cluster cluster;
+  Enrolling cluster;
   metadata::RecordStore records(&cluster.group);
   const auto before = metadata::ClusterAuthority(records, nullptr);  // a random one
   REQUIRE(before.ok());
@@ -256,7 +256,7 @@ TEST_CASE("hosts join a cluster whose NFS clients trust an authority from before
 }
 
 TEST_CASE("hosts that join at the same time are different nodes") {
-  Cluster cluster;
+  Enrolling cluster;
   const JoinToken token = cluster.NewToken();
   std::vector<NodeId> ids(8);
   std::vector<std::thread> hosts;
@@ -272,7 +272,7 @@ TEST_CASE("hosts that join at the same time are different nodes") {
 }
 
 TEST_CASE("tokens end, are revoked, and are not guessed") {
-  Cluster cluster;
+  Enrolling cluster;
   const JoinToken short_one = cluster.NewToken(kHourMs);
   const JoinToken revoked = cluster.NewToken(2 * kHourMs);
   const JoinToken good = cluster.NewToken(2 * kHourMs);
@@ -301,7 +301,7 @@ TEST_CASE("tokens end, are revoked, and are not guessed") {
 }
 
 TEST_CASE("a token's certificate holds for its id and its time alone") {
-  Cluster cluster;
+  Enrolling cluster;
   const JoinToken good = cluster.NewToken();
   JoinToken changed = good;
   changed.certificate_end_s += 1;
@@ -321,8 +321,8 @@ TEST_CASE("a token's certificate holds for its id and its time alone") {
 }
 
 TEST_CASE("a host gives its secret to nobody but the token's cluster") {
-  Cluster cluster;
-  Cluster other;
+  Enrolling cluster;
+  Enrolling other;
   JoinToken token = cluster.NewToken();
   token.members = {other.address()};
   CHECK(CodeOf(Enrol(token, kDisk)) == absl::StatusCode::kUnavailable);
@@ -350,7 +350,7 @@ TEST_CASE("what is no token is told at once") {
 }
 
 TEST_CASE("who renews its certificate knows the metadata nodes that came later") {
-  Cluster cluster("127.0.0.1:1");
+  Enrolling cluster("127.0.0.1:1");
   const std::map<NodeId, std::string> configured = {{1, cluster.address()}};
   const auto stop = std::make_shared<StopSignal>();
   const auto members = PresentMembers(cluster.security(), configured, stop);
@@ -360,7 +360,7 @@ TEST_CASE("who renews its certificate knows the metadata nodes that came later")
 }
 
 TEST_CASE("a metadata node that was removed gets no new certificate") {
-  Cluster cluster;
+  Enrolling cluster;
   const TempDir directory;
   const std::string file = directory / "own.pem";
   const auto authority = tls::AuthorityOf(*LoadRootKey(cluster.root_key_file()).value()).value();
@@ -374,7 +374,7 @@ TEST_CASE("a metadata node that was removed gets no new certificate") {
 }
 
 TEST_CASE("members renew their certificates, but who was taken out") {
-  Cluster cluster;
+  Enrolling cluster;
   const TempDir directory;
   const Enrolled host = Enrol(cluster.NewToken(), kDisk).value();
   const std::string file = directory / "own.pem";

@@ -15,8 +15,8 @@ RootKeyPtr MakeKey() {
   return std::make_shared<const SealingKey>(std::string(SealingKey::kBytes, 'r'));
 }
 
-struct Fixture : JobOnGroups {
-  Fixture() : JobOnGroups(MakeBeginClusterJob(MakeKey(), nullptr, SystemRandom::Get())) {}
+struct Beginning : JobOnGroups {
+  Beginning() : JobOnGroups(MakeBeginClusterJob(MakeKey(), nullptr, SystemRandom::Get())) {}
 
   void Join(uint32_t id, const std::string& zone, const std::string& host) {
     pb::Operation join;
@@ -35,7 +35,7 @@ struct Fixture : JobOnGroups {
 }  // namespace
 
 TEST_CASE("a cluster begins when the hosts are there that it waits for") {
-  Fixture fixture;
+  Beginning fixture;
   REQUIRE(AwaitHosts(fixture.records, 3).ok());
   fixture.Join(1, "az-a", "one");
   fixture.Join(2, "az-a", "one");
@@ -67,7 +67,7 @@ TEST_CASE("a cluster begins when the hosts are there that it waits for") {
 
 TEST_CASE("a beginning that was interrupted is carried on") {
   for (int calls = 1; calls < 40; ++calls) {
-    Fixture fixture;
+    Beginning fixture;
     REQUIRE(AwaitHosts(fixture.records, 3).ok());
     for (uint32_t id = 1; id <= 3; ++id) {
       fixture.Join(id, std::string("az-") + static_cast<char>('a' + id), std::to_string(id));
@@ -85,7 +85,7 @@ TEST_CASE("a beginning that was interrupted is carried on") {
 }
 
 TEST_CASE("a cluster of one host begins at once, also after it has waited for three") {
-  Fixture fixture;
+  Beginning fixture;
   fixture.Join(1, "az-a", "one");
   fixture.Join(2, "az-a", "one");
   if (GENERATE(false, true)) REQUIRE(AwaitHosts(fixture.records, 3).ok());
@@ -101,7 +101,7 @@ TEST_CASE("a cluster of one host begins at once, also after it has waited for th
 }
 
 TEST_CASE("a cluster that waits for nobody is left alone") {
-  Fixture fixture;
+  Beginning fixture;
   for (uint32_t id = 1; id <= 3; ++id) {
     fixture.Join(id, std::string("az-") + static_cast<char>('a' + id), std::to_string(id));
   }

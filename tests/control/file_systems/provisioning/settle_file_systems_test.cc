@@ -12,8 +12,8 @@ namespace {
 constexpr char kAccount[] = "123456789012";
 constexpr char kId[] = "fs-0123456789abcdef0";
 
-struct Fixture : JobOnGroups {
-  Fixture() : JobOnGroups(MakeSettleFileSystemsJob()) {}
+struct Settling : JobOnGroups {
+  Settling() : JobOnGroups(MakeSettleFileSystemsJob()) {}
 
   // Until there is nothing to do.
   void Settle() {
@@ -64,7 +64,7 @@ bool HasRoot(Groups& groups, uint64_t fs_id) {
 }  // namespace
 
 TEST_CASE("settling: a file system that was asked for gets its namespace") {
-  Fixture fixture;
+  Settling fixture;
   fixture.Put(pb::EFS_CREATING);
   fixture.Settle();
   const pb::EfsFileSystem made = fixture.Find();
@@ -76,7 +76,7 @@ TEST_CASE("settling: a file system that was asked for gets its namespace") {
 
 TEST_CASE("settling: whichever call fails, another try makes one file system") {
   for (int calls = 1; calls < 12; ++calls) {
-    Fixture fixture;
+    Settling fixture;
     fixture.Put(pb::EFS_CREATING);
     fixture.groups.calls_left = calls;
     (void)fixture.Run();
@@ -89,7 +89,7 @@ TEST_CASE("settling: whichever call fails, another try makes one file system") {
 }
 
 TEST_CASE("settling: a deleted file system leaves nothing") {
-  Fixture fixture;
+  Settling fixture;
   fixture.Put(pb::EFS_CREATING);
   SECTION("that was in use") { fixture.Settle(); }
   SECTION("that was never made") {}
@@ -116,7 +116,7 @@ TEST_CASE("settling: a deleted file system leaves nothing") {
 }
 
 TEST_CASE("settling: a file system for which there is no room says so, until there is") {
-  Fixture fixture;
+  Settling fixture;
   fixture.groups.no_room = true;
   fixture.Put(pb::EFS_CREATING);
   CHECK_FALSE(fixture.Run().ok());
@@ -135,7 +135,7 @@ TEST_CASE("settling: a file system for which there is no room says so, until the
 }
 
 TEST_CASE("settling: file systems that were made without the API are known to it") {
-  Fixture fixture;
+  Settling fixture;
   pb::Operation create;
   create.mutable_create_file_system()->set_name(kId);
   create.mutable_create_file_system()->add_groups(kFirstNamespaceGroup);
