@@ -64,9 +64,9 @@ TEST_CASE("early answers: a CLOSE that a majority holds by then is repeated with
 
 TEST_CASE("early answers: the repeat of a lost CLOSE ends the open and frees an unlinked file") {
   LonelyLeader h;
-  h.Ok(OnRoot(h.Connect("other"), 1, Remove("file")));
   const pb::CloseReceipt receipt = h.CloseEarly();
   h.Replace();
+  h.Ok(OnRoot(h.Connect("other"), 1, Remove("file")));
   REQUIRE(h.CountStates() == 1);
   CHECK(h.Repeat(receipt, 2) == pb::FS_OK);
   CHECK(h.CountStates() == 0);

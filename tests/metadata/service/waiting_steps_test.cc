@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "tests/metadata/service/step_harness.h"
+#include "tests/metadata/state/data_operations.h"
 
 namespace openefs::metadata::testing {
 namespace {
@@ -41,17 +42,17 @@ TEST_CASE("steps: one that waits holds back only what it meets, and waits only f
 TEST_CASE("steps: one that has to run alone holds back every entry") {
   Files h;
   const std::string other = h.Connect("other");
-  const pb::Stateid open = h.Ok(OnRoot(h.session, 3, OpenIt())).results(1).open().stateid();
+  h.Ok(OnRoot(h.session, 3, OpenIt()));
   h.Ok(OnRoot(h.session, 4, Remove("file")));
   h.node.commit_at_once = false;
   auto first = h.Start(SettingMode(h, other, 1));
   h.node.Persist();
   const int proposals = h.node.proposals;
-  auto closed = h.Start(h.Closing(5, open));
+  auto reopened = h.Start(OnFile(h.session, 5, h.file, OpenCurrent(1, "another owner")));
   auto second = h.Start(SettingMode(h, other, 2));
   CHECK(h.node.proposals == proposals);
   h.node.CommitOne();
-  CHECK(IsAnswered(closed));
+  CHECK(IsAnswered(reopened));
   CHECK(h.node.proposals == proposals + 1);
   h.node.Commit();
 }
