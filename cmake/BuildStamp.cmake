@@ -3,7 +3,7 @@
 #
 # The commit is twelve hex digits, with "-modified" if tracked files differ from it, or "unknown".
 if(CMAKE_SCRIPT_MODE_FILE)
-  cmake_minimum_required(VERSION 3.25)
+  cmake_minimum_required(VERSION 4.4)
   # `git archive` fills this in (.gitattributes).
   set(commit "$Format:%H$")
   # Naming the directory keeps git from finding a repository above an unpacked archive.

@@ -53,7 +53,7 @@ class NoticeServers(unittest.TestCase):
         self.assertRegex(self.mail()[0].greetings[-1], r"^([\w-]+\.[\w.-]+|\[[\d.]+\])$")
 
     def test_a_refusal_has_the_reason_and_no_secret(self):
-        server, said = self.mail(password="wrong", code=1)
+        server, said = self.mail(password="mistyped", code=1)
         self.assertIn("the server refused the login: 535 wrong password ***", said)
         self.assertEqual(server.logins, ["PLAIN"])
         _, said = self.mail(refusals={"MAIL": "550-sender is\r\n550 not verified"}, code=1)

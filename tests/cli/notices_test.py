@@ -72,7 +72,7 @@ class Notices(single_host.Case):
         self.assertIn("must be an https", self.notices("set", "--webhook", "file:///" + TOKEN, code=1))
         with receivers.MailServer() as without_tls:
             self.assertIn("no STARTTLS", set_mail(without_tls.port, PASSWORD, 1))
-        self.assertIn("the server refused the login: 535 wrong password", set_mail(self.mail.port, "wrong", 1))
+        self.assertIn("the server refused the login: 535 wrong password", set_mail(self.mail.port, "mistyped", 1))
         set_mail(self.mail.port, PASSWORD, 0)
         self.notices("set", "--webhook", f"http://127.0.0.1:{self.hook.port}/{TOKEN}?a=b", "--test")
         self.expect("This is a test.")

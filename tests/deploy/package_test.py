@@ -61,9 +61,9 @@ def newer(package):
     with open(control, "w") as file:
         file.write(text.replace("Version: " + version, "Version: " + changed))
     with open(directory + "/opt/openefs/bin/openefs", "r+b") as file:
-        # As cmake/BuildStamp.cmake has it, the commit follows the version.
-        place, = re.finditer(re.escape(version.encode()) + rb"\0+([0-9a-f]{12}|unknown)", file.read())
-        file.seek(place.start())
+        # GCC puts the two strings of cmake/BuildStamp.cmake in reverse order.
+        place, = re.finditer(rb"([0-9a-f]{12}(-modified)?|unknown)\0+(?P<version>%b)\0" % re.escape(version.encode()), file.read())
+        file.seek(place.start("version"))
         file.write(changed.encode())
     lab.run("dpkg-deb", "-b", "--root-owner-group", "-Znone", directory, os.path.dirname(package))
     return glob.glob(os.path.dirname(package) + "/openefs_%s-*.deb" % changed)[0], changed
