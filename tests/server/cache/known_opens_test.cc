@@ -98,11 +98,11 @@ TEST_CASE("a leased read that a removal overtakes shows the file only to who has
   reader.via->loses = nullptr;
 }
 
-TEST_CASE("a removed file is stale from its last CLOSE on, although no entry has freed it") {
+TEST_CASE("a removed file is stale from its last CLOSE on, which frees it") {
   OpenWorld world;
   REQUIRE(world.other.Last({PutRoot(), Remove("f")}).error() == pb::FS_OK);
   REQUIRE(world.On(Close(world.open)) == pb::FS_OK);
-  REQUIRE(world.CountRows(KeyTag::kOrphan, kFs) == 1);
+  REQUIRE(world.CountRows(KeyTag::kOrphan, kFs) == 0);
   CHECK(world.On(OpenCurrent(3, "o")) == pb::FS_STALE);
   CHECK(world.On(AttributesOfCurrent()) == pb::FS_STALE);
 }
