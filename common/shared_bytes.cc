@@ -63,7 +63,7 @@ void SharedBytes::Update(Holder& holder, Change change) {
       next->waiters_.pop_front();
       Attach(*next);
     }
-    gauge_->Add(static_cast<int64_t>(held_bytes_) - before);
+    count_(static_cast<int64_t>(held_bytes_) - before);
   }
   for (Granted& each : granted) each(true);
 }
@@ -80,7 +80,7 @@ bool SharedBytes::TryTake(Holder& holder, uint64_t tenant, size_t bytes) {
   holder.tenant_ = tenant;
   holder.held_bytes_ += bytes;
   Attach(holder);
-  gauge_->Add(static_cast<int64_t>(bytes));
+  count_(static_cast<int64_t>(bytes));
   return true;
 }
 

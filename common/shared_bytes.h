@@ -8,14 +8,15 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/container/node_hash_map.h"
 #include "absl/functional/any_invocable.h"
-#include "common/metrics/metrics.h"
 #include "common/mutex.h"
 
 namespace openefs {
@@ -40,8 +41,9 @@ class SharedBytes {
   };
 
   // Tenants that hold nothing may exceed `max_bytes` by a quarter, and by one reservation.
-  // `gauge` follows the bytes that are reserved.
-  SharedBytes(size_t max_bytes, metrics::Gauge* gauge) : max_bytes_(max_bytes), gauge_(gauge) {}
+  // `count` hears of each change of the reserved bytes, under the mutex.
+  SharedBytes(size_t max_bytes, std::function<void(int64_t)> count)
+      : max_bytes_(max_bytes), count_(std::move(count)) {}
 
   // Reserves the bytes if there is room and nobody of the tenant waits. What the holder has already
   // passes to `tenant`.
@@ -72,7 +74,7 @@ class SharedBytes {
 
   // Constant.
   const size_t max_bytes_;
-  metrics::Gauge* const gauge_;
+  const std::function<void(int64_t)> count_;
 
   // Also guards the members of all holders.
   mutable Mutex mu_;

@@ -153,9 +153,10 @@ void ServeDataNode(DataNode* node, calls::Server* server) {
     });
   };
   serve(calls::Method::kPutFragment, PutFragment);
-  const auto room = std::make_shared<SharedBytes>(
-      FitToMemoryLimit(kMaxUnsentBytes, 4),
-      &metrics::GetGauge("openefs_datanode_unsent_bytes", "Bytes that were read and not sent yet"));
+  metrics::Gauge& unsent =
+      metrics::GetGauge("openefs_datanode_unsent_bytes", "Bytes that were read and not sent yet");
+  const auto room = std::make_shared<SharedBytes>(FitToMemoryLimit(kMaxUnsentBytes, 4),
+                                                  [&unsent](int64_t bytes) { unsent.Add(bytes); });
   server->RegisterWithOrigin(
       calls::Method::kGetFragment,
       [node, room](const Message& request, ReplyCallback reply, calls::Origin& origin) {

@@ -19,8 +19,8 @@ class ByteBudget {
  public:
   explicit ByteBudget(size_t max_bytes)
       : max_(static_cast<int64_t>(max_bytes)),
-        large_records_(max_bytes, &gauge_),
-        large_replies_(max_bytes, &gauge_) {}
+        large_records_(max_bytes, [this](int64_t bytes) { gauge_.Add(bytes); }),
+        large_replies_(max_bytes, [this](int64_t bytes) { gauge_.Add(bytes); }) {}
 
   SharedBytes& large_records() { return large_records_; }
   SharedBytes& large_replies() { return large_replies_; }

@@ -9,11 +9,14 @@
 #include <utility>
 #include <vector>
 
+#include "common/metrics/metrics.h"
+
 namespace openefs {
 namespace {
 
 struct SharedBytesFixture {
-  explicit SharedBytesFixture(size_t max_bytes) : bytes(max_bytes, &gauge) {}
+  explicit SharedBytesFixture(size_t max_bytes)
+      : bytes(max_bytes, [this](int64_t change) { gauge.Add(change); }) {}
 
   // Takes one byte at a time until there is no room.
   size_t Fill(SharedBytes::Holder& holder, uint64_t tenant) {

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "absl/strings/str_cat.h"
+#include "common/metrics/metrics.h"
 #include "control/web/http/request_id.h"
 
 namespace openefs::control {
@@ -63,6 +64,13 @@ HttpResponse Refusal(int status, const std::string& code, const std::string& mes
   return {status,
           {{"Content-Type", "application/json"}, {"x-amzn-ErrorType", code}},
           absl::StrCat(R"({"ErrorCode":")", code, R"(","Message":")", message, R"("})")};
+}
+
+HttpResponse Busy() {
+  static metrics::Counter& busy =
+      metrics::GetCounter("openefs_api_busy_total", "Requests refused because the queue was full");
+  busy.Add();
+  return Failure(503, "ServiceUnavailable");
 }
 
 }  // namespace openefs::control

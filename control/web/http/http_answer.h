@@ -1,4 +1,4 @@
-// What an answer looks like on the wire, and the answers that need no action. Pure.
+// What an answer looks like on the wire, and the answers that need no action.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +19,9 @@ bool MayHaveBody(int status);
 // For what is no fault of the client's (5xx). It has no body: clients of EC2 expect XML and those
 // of EFS JSON, and both take none for what the status says.
 HttpResponse Failure(int status, const std::string& code);
+
+// The failure for a request that found no handler in time. It is counted.
+HttpResponse Busy();
 
 // For what is not even a request of any of them. `message` is plain text without quotes.
 HttpResponse Refusal(int status, const std::string& code, const std::string& message);

@@ -71,13 +71,6 @@ using Parser = http::request_parser<http::string_body>;
 
 std::string Text(boost::beast::string_view text) { return {text.data(), text.size()}; }
 
-HttpResponse Busy() {
-  static metrics::Counter& busy =
-      metrics::GetCounter("openefs_api_busy_total", "Requests refused because the queue was full");
-  busy.Add();
-  return Failure(503, "ServiceUnavailable");
-}
-
 HttpResponse RefusalOf(const error_code& error) {
   if (error == http::error::body_limit) {
     return Refusal(413, "RequestEntityTooLarge",
