@@ -47,6 +47,8 @@ else()
   list(APPEND OPENEFS_TEST_WARNINGS ${guesses})
   list(APPEND OPENEFS_WARNINGS ${guesses})
   add_compile_options(--param=ggc-min-heapsize=1000000)  # the compiler collects no garbage below 1 GB
+  # A GCC that was built for an old C library, as conda-forge's is, would let timed waits follow jumps of the wall clock.
+  add_compile_definitions(_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
   # The compiler's libraries are newer than the system's. Programs, packages and images take them from this folder.
   foreach(name libstdc++.so.6 libgcc_s.so.1)
     execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${name} OUTPUT_VARIABLE library OUTPUT_STRIP_TRAILING_WHITESPACE)

@@ -143,6 +143,9 @@ if(NOT OPENEFS_SANITIZE)
   set_tests_properties("repo: manual" PROPERTIES TIMEOUT 300 LABELS unit)
 endif()
 
+add_test(NAME "repo: waits use the steady clock" COMMAND sh -c [[nm -D "$0" | grep pthread_cond_clockwait]] $<TARGET_FILE:openefs>)
+set_tests_properties("repo: waits use the steady clock" PROPERTIES TIMEOUT 300 LABELS unit)
+
 add_test(NAME "repo: harness" COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/repo/harness_test.py)
 set_tests_properties("repo: harness" PROPERTIES TIMEOUT 300 LABELS unit)
 
