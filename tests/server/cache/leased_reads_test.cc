@@ -98,7 +98,7 @@ TEST_CASE("leases: every kind of change is seen at once") {
       {"link", {Lookup("f"), Parsed("save_file {}"), PutRoot(), Parsed("link { new_name: 'g' }")}},
       {"rename", {Parsed("save_file {}"), Parsed("rename { old_name: 'f' new_name: 'g' }")}},
       {"remove", {Remove("f")}}};
-  for (auto [name, change] : changes) {
+  for (const auto& [name, change] : changes) {
     for (const bool through_holder : {false, true}) {
       INFO(name << (through_holder ? " through the holder" : ""));
       WarmWorld world;
