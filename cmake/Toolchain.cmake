@@ -41,11 +41,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options(-fclang-abi-compat=17)
 else()
   # Debian's Abseil includes <ciso646>. In a batch (Unity.cmake), GCC takes each source file for a header.
-  add_compile_options(-Wno-cpp -Wno-subobject-linkage)
+  add_compile_options(-Wno-cpp $<$<COMPILE_LANGUAGE:CXX>:-Wno-subobject-linkage>)
   # These guess, and take StatusOr, variants and references into registries for faults.
-  set(guesses -Wno-maybe-uninitialized -Wno-free-nonheap-object -Wno-dangling-reference)
-  list(APPEND OPENEFS_TEST_WARNINGS ${guesses})
-  list(APPEND OPENEFS_WARNINGS ${guesses})
+  add_compile_options(-Wno-maybe-uninitialized -Wno-free-nonheap-object $<$<COMPILE_LANGUAGE:CXX>:-Wno-dangling-reference>)
   add_compile_options(--param=ggc-min-heapsize=1000000)  # the compiler collects no garbage below 1 GB
   # A GCC that was built for an old C library, as conda-forge's is, would let timed waits follow jumps of the wall clock.
   add_compile_definitions(_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
