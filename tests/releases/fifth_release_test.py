@@ -93,8 +93,7 @@ class FifthRelease(Served, releases_test.FourthRelease):
     def test_its_fields_keep_their_numbers_and_types(self):
         recorded = set((HERE / self.release / "fields.txt").read_text().splitlines())
         self.assertIn("InodeRecord 131 uint64", recorded)
-        never_stored = {"Operation 58 CheckOpen", "CheckOpen 1 Open.Claim", "CheckOpen 2 bytes"}  # a read; its number is reserved
-        self.assertEqual(recorded - stored_fields.fields(SOURCE), never_stored)
+        self.assertEqual(recorded - stored_fields.fields(SOURCE), set())
 
     def advice_on_ports(self):
         return [each for each in self.cluster.status()["findings"] if "can claim any uid" in each["text"]]
