@@ -12,6 +12,10 @@ namespace openefs {
 inline constexpr int64_t kMaxQuotaLimit = int64_t{1} << 60;
 // Per file system; a job reads them all for the metrics.
 inline constexpr uint32_t kMaxQuotas = 10'000;
+// Defaults leave room for exceptions, tags and the file system's own quota.
+inline constexpr uint32_t kMaxQuotasOfRules = kMaxQuotas - 100;
+// Together they fit in the room that a file system's record and a sync's offer have to spare.
+inline constexpr int kMaxDefaultQuotas = 8;
 // In one ReadQuotas.
 inline constexpr uint32_t kMaxQuotasRead = 256;
 
@@ -47,6 +51,14 @@ inline bool AnyPositive(const pb::QuotaAmount& amount) {
 // Zero in the dimensions in which `mask` is not positive.
 inline pb::QuotaAmount Masked(const pb::QuotaAmount& amount, const pb::QuotaAmount& mask) {
   return MakeAmount(mask.bytes() > 0 ? amount.bytes() : 0, mask.files() > 0 ? amount.files() : 0);
+}
+
+// The larger of the shares of its two limits that a quota uses.
+inline double FullnessOf(const pb::QuotaAmount& used, const pb::QuotaAmount& limit) {
+  const auto share = [](int64_t part, int64_t whole) {
+    return whole == 0 ? 0 : static_cast<double>(part) / static_cast<double>(whole);
+  };
+  return std::max(share(used.bytes(), limit.bytes()), share(used.files(), limit.files()));
 }
 
 // How much of its grants a shard has used or returned. It never falls within a version.

@@ -254,6 +254,12 @@ inline constexpr uint32_t kRulesResumedPurges = 31;
 inline constexpr uint32_t kRulesExtentsWithinSize = 31;
 // Front-ends open leased files, and clients reclaim what was lost with one (state/doubts.h).
 inline constexpr uint32_t kRulesLocalOpens = 31;
+// The entry that creates a home gives it its quota (state/default_quotas.h).
+inline constexpr uint32_t kRulesDefaultQuotas = 31;
+// No quota counts the bytes that a truncation has left to the purge.
+inline constexpr uint32_t kRulesDeadBytes = 31;
+// A record may be as large as a system's bundle of certificates.
+inline constexpr uint32_t kRulesLargeRecords = 31;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesTwoDiskCommits;

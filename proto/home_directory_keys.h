@@ -33,4 +33,20 @@ inline std::string DefaultQuotaGaps(const std::string& account, const std::strin
   return AllDefaultQuotaGaps() + account + "/" + file_system;
 }
 
+// ---- FullQuotas
+
+inline std::string AllFullQuotas() { return "full-quotas/"; }
+inline std::string FullQuotas(const std::string& account, const std::string& file_system) {
+  return AllFullQuotas() + account + "/" + file_system;
+}
+
+// ---- OwnerNames
+
+inline std::string OwnerNamesIn(const std::string& account) {
+  return "owner-names/" + account + "/";
+}
+inline std::string OwnerNames(const std::string& account, uint32_t part) {
+  return OwnerNamesIn(account) + std::to_string(part);
+}
+
 }  // namespace openefs::home_directory_keys

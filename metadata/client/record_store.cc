@@ -1,10 +1,13 @@
 #include "metadata/client/record_store.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "metadata/client/execute.h"
+#include "metadata/contract/features.h"
+#include "metadata/contract/record_limits.h"
 
 namespace openefs::metadata {
 namespace {
@@ -88,8 +91,14 @@ absl::StatusOr<bool> RecordStore::Change(const RecordChange& change) {
   pb::Operation operation;
   *operation.mutable_change_records() = change.operation();
   const auto result = Run(std::move(operation));
-  if (!result.ok()) return result.status();
-  return result->error() == pb::FS_OK;
+  if (result.ok()) return result->error() == pb::FS_OK;
+  const auto is_large = [](const auto& each) {
+    return each.value().size() > kMaxRecordBytesBefore && each.value().size() <= kMaxRecordBytes;
+  };
+  if (IsRefusedWith(result.status(), {pb::FS_INVAL}) &&
+      std::ranges::any_of(change.operation().changes(), is_large))
+    return RequireFeature(kLargeCaFiles, kOldestServedRules);
+  return result.status();
 }
 
 absl::StatusOr<RecordStore::Changes> RecordStore::ChangesSince(uint64_t revision) {

@@ -22,7 +22,7 @@ struct Record {
 };
 
 // Collects what shall happen together: at most 64 changes and 64 conditions, records of up to
-// 64 KiB.
+// 1 MiB.
 class RecordChange {
  public:
   // Goes through only if `key` still has this revision; 0: only if there is no such record.

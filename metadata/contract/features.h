@@ -27,6 +27,7 @@ inline constexpr Feature kRefusingSourcePorts = {kRulesSourcePorts,
 // Front-ends of 0.3.0 would serve a copy at its mount targets before it is complete.
 inline constexpr Feature kMountTargetsOfCopies = {kRulesTwoDiskCommits,
                                                   "A copy or restore with mount targets"};
+inline constexpr Feature kLargeCaFiles = {kRulesLargeRecords, "A CA file of over 60 KB"};
 
 // `reached` is the system group's feature version. FAILED_PRECONDITION: it is too old, and the
 // message tells users what to do.

@@ -218,6 +218,7 @@ constexpr auto kPropertyRows = std::to_array<OperationProperties>({
   {kCountOwners,        kOwn,   kRepeats, kLoad, kSlot,   kSame,   kLong,  kBlind,  kControl, NoFs},
   {kLabelTree,          kOwn,   kRepeats, kLoad, kSlot,   kSame,   kLong,  kBlind,  kControl, NoFs},
   {kLabelInode,         kFile,  kOnce,    kLoad, kSlot,   kSame,   kLong,  kBlind,  kFront,   NoFs},
+  {kPutDefaultQuotas,   kOwn,   kRepeats, kLoad, kSlot,   kSame,   kLong,  kBlind,  kControl, NoFs},
 
   // The audit logs.
   // Its id finds a repeat.

@@ -91,6 +91,9 @@ void Free(const FileData& data, const Extent& extent) {
   if (data.record.data_bytes() < extent.record.length())
     ThrowViolationAt(keys::Inode(data.fs, data.inode), "counts fewer bytes than its extents have");
   CountExtent(extent.record, -1, &data.record);
+  if (const uint64_t dead = data.record.dead_bytes();
+      dead > 0 && ExtentIsDead(data.record, extent.begin, extent.record))
+    data.record.set_dead_bytes(dead - std::min(dead, extent.record.length()));
 }
 
 // The part [begin, end) of an extent, as an extent of its own.
@@ -250,7 +253,23 @@ bool AddCut(const FileData& data, uint64_t offset) {
   return true;
 }
 
+// After a cut at `size`. Before it, the bytes that live are counted unless they have too many
+// extents. The file is then taken to have no holes there.
+void CountDeadBytes(const FileData& data, uint64_t size) {
+  const std::vector<Extent> kept = Collect(data, 0, size, kMaxExtentsPerEntry + 1);
+  uint64_t live = 0;
+  for (const Extent& extent : kept) {
+    if (!ExtentIsDead(data.record, extent.begin, extent.record)) live += extent.record.length();
+  }
+  if (kept.size() > kMaxExtentsPerEntry) live = std::min(size, LiveBytesOf(data.record));
+  data.record.set_dead_bytes(data.record.data_bytes() - live);
+}
+
 }  // namespace
+
+uint64_t LiveBytesOf(const pb::InodeRecord& file) {
+  return std::min(file.data_bytes() - std::min(file.data_bytes(), file.dead_bytes()), file.size());
+}
 
 void AddHole(uint64_t length, pb::ReadPlanResult* plan) {
   if (length == 0) return;
@@ -367,6 +386,7 @@ bool TruncateExtents(FileData data, uint64_t size) {
     // What straddles the new end is cut to size now: a cut covers whole extents.
     if (!AddCut(data, size)) return false;
     if (beyond.front().begin < size) Carve(data, beyond.front(), size, UINT64_MAX, &left);
+    if (data.rules >= kRulesDeadBytes) CountDeadBytes(data, size);
     QueuePurge(data, size);
     return true;
   }
@@ -445,7 +465,8 @@ bool PurgeExtents(Transaction& txn, FileSystemId fs, InodeId inode, pb::InodeRec
   *budget -= next.size();
   if (done) {
     txn.Delete(key);
-    if (record != nullptr) record->clear_cuts();
+    data.record.clear_cuts();
+    data.record.clear_dead_bytes();
   } else {
     txn.PutRecord(key, purge);
   }

@@ -105,6 +105,9 @@ bool PurgeExtents(Transaction& txn, FileSystemId fs, InodeId inode, pb::InodeRec
 std::vector<Extent> ReadExtents(const Transaction& txn, FileSystemId fs, InodeId inode,
                                 uint64_t begin, uint64_t end, size_t limit);
 
+// At least the bytes of its extents that live. Those that wait for the purge seldom count.
+uint64_t LiveBytesOf(const pb::InodeRecord& file);
+
 // These append to a plan.
 void AddHole(uint64_t length, pb::ReadPlanResult* plan);
 void AddPiece(Extent part, pb::ReadPlanResult* plan);

@@ -83,6 +83,12 @@ void StoreQuota(Transaction& txn, FileSystemId fs, const pb::QuotaId& id,
   StoreQuotaHead(txn, fs, head);
 }
 
+void StoreNewVersion(Transaction& txn, FileSystemId fs, const pb::QuotaId& id,
+                     pb::QuotaRecord* record) {
+  record->set_version(LoadQuotaHead(txn, fs).revision() + 1);
+  StoreQuota(txn, fs, id, *record);
+}
+
 pb::QuotaAccount LoadAccount(const Transaction& txn, FileSystemId fs, const pb::QuotaId& id,
                              const pb::QuotaRecord& record) {
   pb::QuotaAccount account;

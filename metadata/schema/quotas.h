@@ -39,6 +39,9 @@ pb::QuotaRecord LoadQuota(const Transaction& txn, FileSystemId fs, const pb::Quo
 // Version 0 removes the quota.
 void StoreQuota(Transaction& txn, FileSystemId fs, const pb::QuotaId& id,
                 const pb::QuotaRecord& record);
+// Shard 0 only.
+void StoreNewVersion(Transaction& txn, FileSystemId fs, const pb::QuotaId& id,
+                     pb::QuotaRecord* record);
 
 // ---- usage
 

@@ -149,6 +149,7 @@ pb::OperationResult FrontEndTable::List(int64_t now_ms, bool with_clients) {
       LimitUseOf("front_ends", front_ends_.size(), kMaxFrontEnds);
   size_t clients = 0;
   size_t activities = 0;
+  size_t recent_activities = 0;
   int refusals = 0;
   for (const auto& [id, entry] : front_ends_) {
     if (entry.left) continue;
@@ -158,6 +159,8 @@ pb::OperationResult FrontEndTable::List(int64_t now_ms, bool with_clients) {
     if (clients > kMaxListedClients) listed->clear_clients();
     activities += static_cast<size_t>(listed->activity_size());
     if (activities > kMaxListedActivities) listed->clear_activity();
+    recent_activities += static_cast<size_t>(listed->recent_activity_size());
+    if (recent_activities > kMaxListedActivities) listed->clear_recent_activity();
     refusals += listed->refused_mounts_size();
     if (refusals > kMaxListedRefusals) listed->clear_refused_mounts();
   }

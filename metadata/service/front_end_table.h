@@ -32,7 +32,7 @@ class FrontEndTable {
   static constexpr size_t kMaxFrontEnds = 1'000;
   // In one list of all front-ends. People see whether there are more by FrontEndLoad.connections.
   static constexpr size_t kMaxListedClients = 5'000;
-  static constexpr size_t kMaxListedActivities = 500;  // some 2 KB each
+  static constexpr size_t kMaxListedActivities = 500;  // of each list; some 3 KB each
 
   // A term begins. For one lease somebody may serve who has not been heard yet.
   void Reset(int64_t now_ms);

@@ -31,8 +31,7 @@ constexpr int64_t kNsPerSecond = 1'000'000'000;
 uint64_t MeteredBytes(const pb::InodeRecord& record) {
   uint64_t bytes = 0;
   if (record.type() == pb::REGULAR) {
-    // Extents that a truncation left to be freed later do not count: the rest fits the size.
-    bytes = std::min(record.data_bytes(), record.size());
+    bytes = LiveBytesOf(record);
   } else if (record.type() == pb::DIRECTORY) {
     bytes = record.size();
   }

@@ -55,9 +55,8 @@ inline constexpr uint32_t kMaxClientOwnerBytes = kMaxOwnerBytes + 16;
 inline constexpr uint32_t kMaxImplementationBytes = 1024;  // of nii_name, for people to read
 inline constexpr uint32_t kMaxAddressBytes = 64;           // of a client's host: IPv6 takes 45
 
-// Records of the service around the file systems. A policy has up to 20,000 characters.
+// Records of the service around the file systems.
 inline constexpr size_t kMaxRecordKeyBytes = 512;
-inline constexpr size_t kMaxRecordBytes = size_t{64} << 10;
 
 // Idle slots cost nothing here, but a front-end holds a reply for each.
 inline constexpr uint32_t kMaxChannelBytes = (1u << 20) + (64u << 10);

@@ -45,6 +45,7 @@ pb::QuotaShortfall ShortfallOf(const OperationContext& context) {
   *shortfall.mutable_account() =
       LoadAccount(context.txn, context.fs_id, id, LoadQuota(context.txn, context.fs_id, id));
   *shortfall.mutable_need() = Minus(spent, SpentBy(shortfall.account()));
+  if (const auto& first = context.visit->first_record) *shortfall.mutable_first_record() = *first;
   return shortfall;
 }
 

@@ -18,8 +18,8 @@ void SetLabel(InodeId tree, Inode* inode);
 // stores both.
 void LabelMovedEntry(uint64_t cookie, Inode* directory, Inode* entry);
 
-// FS_XDEV: the two are under different directory quotas. Labels are incomplete while a quota is
-// counted or deleted, so its tree is then part of the one around it.
+// FS_XDEV: `a` is under another directory quota than the directory `b`. Labels are incomplete while
+// a quota is counted or deleted, so its tree is then part of the one around it.
 [[nodiscard]] pb::FsError CheckSameTree(const OperationContext& context, const Inode& a,
                                         const Inode& b);
 

@@ -22,6 +22,7 @@ struct ShardVisit {
   std::vector<pb::LegId> met = {};  // the holders of locked inodes that it has looked at
   // The quota that made it fail, and how much of its grants the shard would have spent.
   std::optional<std::pair<pb::QuotaId, pb::QuotaAmount>> exceeded_quota = {};
+  std::optional<pb::QuotaRecord> first_record = {};  // of that quota, if the shard has none yet
 
   // The segment's crossing is that of its first operation.
   void BeginOperation(int at) {
@@ -29,6 +30,7 @@ struct ShardVisit {
     crossing = at == 0 ? request.travel().crossing() : pb::Crossing::default_instance();
     met.clear();
     exceeded_quota.reset();
+    first_record.reset();
   }
 };
 

@@ -25,8 +25,7 @@ void KeepQuota(Transaction& txn, FileSystemId fs, const pb::DiffResult::Row& row
   } else {
     return;
   }
-  quota.set_version(LoadQuotaHead(txn, fs).revision() + 1);
-  StoreQuota(txn, fs, id, quota);
+  StoreNewVersion(txn, fs, id, &quota);
 }
 
 }  // namespace openefs::metadata

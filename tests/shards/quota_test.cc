@@ -1,6 +1,7 @@
 // Quotas over shards: lending and labelling while calls are lost, late and doubled, front-ends die
 // and shards migrate.
 #include <catch2/catch.hpp>
+#include <set>
 
 #include "metadata/client/shards/quota_admin.h"
 #include "metadata/contract/shard_choice.h"
@@ -192,6 +193,35 @@ pb::QuotaAmount SimulateLending(uint64_t seed, bool forgets_recalls, int* refusa
   REQUIRE(std::min(left.bytes(), left.files()) <= 0);
   for (int i = 0; i < 4; ++i) (void)tree.Error(Create(tree.directories[i], "beyond"));
   return excess;
+}
+
+TEST_CASE("shards: a home in any shard has its limit and its border without a job") {
+  QuotaTree tree(1);
+  const pb::FileRef& root = tree.cluster.root();
+  const pb::FileRef library = tree.Must(Create(root, "library"));
+  pb::PutDefaultQuotas defaults;
+  pb::DefaultQuota& rule = *defaults.add_defaults();
+  rule.set_parent(tree.top.inode());
+  rule.set_generation(tree.top.generation());
+  *rule.mutable_limit() = MakeAmount(0, 3);
+  REQUIRE(tree.Admin().PutDefaults(defaults) == absl::OkStatus());
+  std::set<FileSystemId> shards;
+  for (const char* name : {"ann", "bob", "cy", "dee"}) {
+    const pb::FileRef home = tree.Must(Mkdir(tree.top, name));
+    shards.insert(home.fs_id());
+    CHECK(tree.Error(Link(library, home, "library")) == pb::FS_XDEV);
+    CHECK(tree.Error(Rename(root, "library", home, "library")) == pb::FS_XDEV);
+    const pb::FileRef inner = tree.Must(Mkdir(home, "second"));
+    const pb::FileRef third = tree.Must(Create(inner, "third"));
+    CHECK(tree.Error(Create(home, "fourth")) == pb::FS_DQUOT);
+    CHECK(tree.Error(Link(library, inner, "library")) == pb::FS_XDEV);
+    CHECK(tree.Error(Link(third, root, "escaped")) == pb::FS_XDEV);
+    const auto quota = tree.Admin().Find(MakeQuotaId(pb::QuotaId::DIRECTORY, home.inode()));
+    CHECK((quota->IsSettled() && quota->used.files() == 3));
+  }
+  CHECK(shards.size() == 4);
+  tree.cluster.Tend();
+  CheckAtRest(tree.cluster);
 }
 
 TEST_CASE("quotas: shards never use more than the limit together, and can use all of it",

@@ -211,6 +211,14 @@ absl::Status QuotaAdmin::DeleteUnlessTaken(const pb::QuotaId& id, const std::str
   });
 }
 
+absl::Status QuotaAdmin::PutDefaults(const pb::PutDefaultQuotas& defaults) {
+  pb::Operation operation;
+  *operation.mutable_put_default_quotas() = defaults;
+  std::vector<uint32_t> shards = OtherShards();
+  shards.push_back(0);
+  return RunIn(shards, operation).status();
+}
+
 absl::Status QuotaAdmin::Change(const pb::QuotaId& id,
                                 absl::FunctionRef<bool(pb::QuotaRecord*)> edit) {
   for (int attempt = 0; attempt < kMaxQuotaConflicts; ++attempt) {

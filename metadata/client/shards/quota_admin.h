@@ -67,6 +67,9 @@ class QuotaAdmin {
                               const std::string& source, const std::string& kind);
   absl::Status DeleteUnlessTaken(const pb::QuotaId& id, const std::string& kind);
 
+  // Replaces the defaults of every shard. Refused with FS_NOTSUPP until the upgrade is finalized.
+  absl::Status PutDefaults(const pb::PutDefaultQuotas& defaults);
+
   // Takes one bounded step. False: nothing was left to do.
   absl::StatusOr<bool> Advance(const pb::QuotaId& id);
   // One bounded step in each of these shards. Without `tree`: for any label, because a directory

@@ -66,6 +66,7 @@ Task<absl::StatusOr<bool>> BorrowQuota(ShardClient& client, FileSystemId shard,
   pb::LendQuota& request = *operation.mutable_lend_quota();
   *request.mutable_id() = shortfall.id();
   *request.mutable_need() = shortfall.need();
+  if (shortfall.has_first_record()) *request.mutable_first_record() = shortfall.first_record();
   request.set_borrower(ShardNumber(shard));
   AddReport(shard, shortfall.account(), &request);
   bool has_recalled = false;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "metadata/contract/record_limits.h"
+#include "metadata/rules.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/record_table.h"
 
@@ -13,15 +15,16 @@ bool ValidKey(const std::string& key) {
   return text && !key.empty() && key.size() <= kMaxRecordKeyBytes;
 }
 
-bool Valid(const pb::ChangeRecords& request) {
+bool Valid(const pb::ChangeRecords& request, uint32_t rules) {
+  const size_t max_bytes = rules >= kRulesLargeRecords ? kMaxRecordBytes : kMaxRecordBytesBefore;
   if (request.conditions_size() > kMaxRecordChanges) return false;
   if (request.changes_size() > kMaxRecordChanges) return false;
   const auto& conditions = request.conditions();
   const auto& changes = request.changes();
   return std::all_of(conditions.begin(), conditions.end(),
                      [](const auto& condition) { return ValidKey(condition.key()); }) &&
-         std::all_of(changes.begin(), changes.end(), [](const auto& change) {
-           return ValidKey(change.key()) && change.value().size() <= kMaxRecordBytes;
+         std::all_of(changes.begin(), changes.end(), [&](const auto& change) {
+           return ValidKey(change.key()) && change.value().size() <= max_bytes;
          });
 }
 
@@ -40,7 +43,7 @@ bool IsInPlace(const Transaction& txn, const pb::ChangeRecords::Change& change) 
 
 pb::FsError ChangeRecordsOp::Apply(OperationContext& context, const Request& request,
                                    pb::OperationResult*) {
-  if (!Valid(request)) return pb::FS_INVAL;
+  if (!Valid(request, context.environment.rules)) return pb::FS_INVAL;
   Transaction& txn = context.txn;
   const auto& changes = request.changes();
   if (std::all_of(changes.begin(), changes.end(),

@@ -125,6 +125,7 @@
 #include "metadata/ops/quotas/label_inode.h"
 #include "metadata/ops/quotas/label_tree.h"
 #include "metadata/ops/quotas/lend_quota.h"
+#include "metadata/ops/quotas/put_default_quotas.h"
 #include "metadata/ops/quotas/put_quota.h"
 #include "metadata/ops/quotas/read_quotas.h"
 #include "metadata/ops/quotas/sync_quota.h"
@@ -271,6 +272,7 @@ using AllOperations = OperationList<
     PurgeOrphansOp,
     PurgeSnapshotOp,
     PutAuditEventOp,
+    PutDefaultQuotasOp,
     PutFileOp,
     PutMetadataGroupOp,
     PutQuotaOp,

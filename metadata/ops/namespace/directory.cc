@@ -9,6 +9,7 @@
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/versions.h"
+#include "metadata/state/default_quotas.h"
 #include "metadata/state/file_audit.h"
 #include "metadata/state/foreign_names.h"
 #include "metadata/state/parts.h"
@@ -190,6 +191,7 @@ pb::FsError CreateEntry(OperationContext& context, Inode* directory, absl::strin
   if (type == pb::DIRECTORY && context.environment.rules >= kRulesShallowDirectories) {
     if (pb::FsError error = CheckPlace(context, *directory, 0); error != pb::FS_OK) return error;
   }
+  if (pb::FsError error = RequireFirstQuota(context, directory); error != pb::FS_OK) return error;
   *child = NewInode(context, directory->loan != nullptr ? context.fs_id : directory->fs, type);
   child->record.set_nlink(1);
   child->record.set_tree(directory->record.tree());
@@ -202,6 +204,7 @@ pb::FsError CreateEntry(OperationContext& context, Inode* directory, absl::strin
   pb::FsError error = InitializeAttributes(context, attributes, child);
   if (error != pb::FS_OK) return error;
   InheritSetGid(*directory, child);
+  if (type == pb::DIRECTORY) ApplyDefaultQuota(context, *directory, child);
   StoreInode(context.txn, child);
   AddEntry(context, directory, name, *child);
   if (context.visit != nullptr) WatchGrowth(context, directory);

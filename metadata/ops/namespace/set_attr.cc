@@ -3,6 +3,7 @@
 #include "metadata/ops/namespace/attributes.h"
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/state/access_check.h"
+#include "metadata/state/default_quotas.h"
 #include "metadata/state/delegations.h"
 #include "metadata/state/doubts.h"
 #include "metadata/state/file_audit.h"
@@ -42,7 +43,9 @@ pb::FsError SetAttrOp::Apply(OperationContext& context, const Request& request,
   pb::FsError error = ChangeAttributes(context, request.change(), &inode);
   if (error == pb::FS_OK) error = YieldDelegations(context, &inode);
   if (error == pb::FS_OK) AuditPermissions(context, before, inode);
-  // A larger size counts dead extents again, in whose place the client could then write unchecked.
+  if (error == pb::FS_OK && change.has_uid() && inode.IsDirectory())
+    ApplyDefaultQuotaToOwner(context, inode);
+  // A larger size may count dead extents, in whose place the client could then write unchecked.
   return error == pb::FS_OK ? StoreWithinQuotas(context, &inode) : error;
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/quota_amount.h"
 #include "metadata/ops/quotas/quota_records.h"
+#include "metadata/rules.h"
 #include "metadata/schema/quotas.h"
 
 namespace openefs::metadata {
@@ -92,6 +93,14 @@ bool HasExpired(const OperationContext& context, const pb::LendQuota& request, u
          });
 }
 
+// A late request may bring back a quota that was deleted. The job then deletes it again.
+bool BringsFirstRecord(const OperationContext& context, const pb::LendQuota& request) {
+  return context.environment.rules >= kRulesDefaultQuotas && request.has_first_record() &&
+         request.id().kind() == pb::QuotaId::DIRECTORY &&
+         IsValidQuota(request.id(), request.first_record()) &&
+         LoadQuotaHead(context.txn, context.fs_id).quotas() < kMaxQuotas;
+}
+
 }  // namespace
 
 pb::FsError LendQuotaOp::Apply(OperationContext& context, const Request& request,
@@ -110,7 +119,11 @@ pb::FsError LendQuotaOp::Apply(OperationContext& context, const Request& request
   pb::QuotaRecord& quota = *lent.mutable_record();
   quota = LoadQuota(context.txn, fs, request.id());
   if (quota.version() != 0 && HasExpired(context, request, quota.version()))
-    StoreNewVersion(context, request.id(), &quota);
+    StoreNewVersion(context.txn, fs, request.id(), &quota);
+  if (quota.version() == 0 && BringsFirstRecord(context, request)) {
+    quota = request.first_record();
+    StoreNewVersion(context.txn, fs, request.id(), &quota);
+  }
   lent.set_revision(LoadQuotaHead(context.txn, fs).revision());
   if (quota.version() == 0 || own->account().version() != quota.version()) {
     lent.add_holders()->set_shard(request.borrower());  // its copy is out of date

@@ -20,7 +20,7 @@ pb::FsError PutQuotaOp::Apply(OperationContext& context, const Request& request,
   }
   if (old.version() == 0 && head.quotas() >= kMaxQuotas) return pb::FS_RESOURCE;
   pb::QuotaRecord record = request.record();
-  StoreNewVersion(context, request.id(), &record);
+  StoreNewVersion(context.txn, fs, request.id(), &record);
   return pb::FS_OK;
 }
 

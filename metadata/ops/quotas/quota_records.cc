@@ -27,11 +27,6 @@ pb::FsError CheckQuotasWritable(OperationContext& context) {
   return pb::FS_OK;
 }
 
-void StoreNewVersion(OperationContext& context, const pb::QuotaId& id, pb::QuotaRecord* record) {
-  record->set_version(LoadQuotaHead(context.txn, context.fs_id).revision() + 1);
-  StoreQuota(context.txn, context.fs_id, id, *record);
-}
-
 void RemoveQuota(OperationContext& context, const pb::QuotaId& id, uint64_t revision) {
   StoreQuota(context.txn, context.fs_id, id, pb::QuotaRecord());
   pb::QuotaHead head = LoadQuotaHead(context.txn, context.fs_id);

@@ -18,8 +18,6 @@ inline bool IsOutdated(uint64_t revision, const pb::QuotaHead& head, const pb::Q
   return revision < head.oldest_revision() || revision < quota.version();
 }
 
-// Shard 0 only.
-void StoreNewVersion(OperationContext& context, const pb::QuotaId& id, pb::QuotaRecord* record);
 // No late request from before `revision` can bring the quota back.
 void RemoveQuota(OperationContext& context, const pb::QuotaId& id, uint64_t revision);
 
