@@ -115,6 +115,7 @@ void AddBackupCommands(CLI::App& app, int* exit_code) {
   AddBackupDeleteCommand(*backup, exit_code);
   AddBackupJobsCommand(*backup, exit_code);
   AddBackupPolicyCommand(*backup, exit_code);
+  AddBackupScheduleCommand(*backup, exit_code);
   AddBackupSetStoreCommand(*backup, exit_code);
   AddBackupStoresCommand(*backup, exit_code);
   AddBackupTakeOverCommand(*backup, exit_code);
@@ -192,6 +193,7 @@ void AddFileSystemCommands(CLI::App& app, int* exit_code) {
   AddFsUpdateCommand(*fs, exit_code);
   AddFsUsageCommand(*fs, exit_code);
   AddFsDuCommand(*fs, exit_code);
+  AddFsOwnersCommand(*fs, exit_code);
   AddFsAuditCommand(*fs, exit_code);
   AddFsLocksCommand(*fs, exit_code);
   AddFsClientsCommand(*fs, exit_code);

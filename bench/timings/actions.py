@@ -126,6 +126,7 @@ def own_actions(watch: Stopwatch) -> None:
             ("DescribeActivity", f"GET {OWN}/activity"),
             ("DescribeMeter", f"GET {at}/meter"),
             ("DescribeLocks", f"GET {at}/locks"),
+            ("DescribeOwnerUsage", f"POST {at}/owner-usage", {}),
             ("DescribeAccess", f"GET {at}/access"),
             ("PutAccess", f"PUT {at}/access", {"ReadOnly": False}),
             ("PutDeletionProtection", f"PUT {at}/deletion-protection", {"DeletionProtection": False}),
@@ -246,6 +247,8 @@ def backup_actions(watch: Stopwatch) -> None:
     backup("ListBackupPlans")
     backup("DeleteBackupSelection", **plan, SelectionId=selection["SelectionId"])
     backup("DeleteBackupPlan", **plan)
+    request(watch, "backup:PutBackupSchedule", f"PUT {OWN}/backup-schedule", {"KeepMonthly": 3}, service="backup")
+    request(watch, "backup:GetBackupSchedule", f"GET {OWN}/backup-schedule", service="backup")
     job = backup("StartBackupJob", **vault, ResourceArn=resource, IamRoleArn=ROLE)
     clusters.wait_for(lambda: backup("DescribeBackupJob", BackupJobId=job["BackupJobId"])["State"] == "COMPLETED", "the backup")
     point = {**vault, "RecoveryPointArn": job["RecoveryPointArn"]}

@@ -7,6 +7,7 @@ import subprocess
 import time
 from collections.abc import Iterator
 
+import actions
 import clusters
 import pages
 from stopwatch import LIMIT_S, Stopwatch
@@ -61,6 +62,7 @@ def file_system_commands(watch: Stopwatch) -> None:
     watch.command("access-point delete", point)
     watch.command("fs delete", "new --mounted --yes")
     watch.command("backup policy", "big off")
+    watch.command("backup schedule", "--keep-weekly 4")
     watch.command("replication protection", "big on")
     client = clusters.mount(watch.dev, "big")
     client.lock(*client.open(client.mount(), "locked-again"))
@@ -108,6 +110,7 @@ def cluster_commands(watch: Stopwatch) -> None:
 
 def tree_size(watch: Stopwatch) -> None:
     watch.query("fs du", "big")
+    watch.query("fs owners", "big")
 
 
 def checks(watch: Stopwatch) -> None:
@@ -140,9 +143,12 @@ def backups(watch: Stopwatch) -> None:
     second = json.loads(watch.command("backup create, of no change", "big --json"))["RecoveryPointArn"]
     watch.query("backup ls", f"{point} /names")
     watch.query("backup find", f"{point} '*.999'")
+    watch.query("backup find, in all points", "big '*.999'")
     watch.query("backup inspect", STORE, located=False)
     watch.query("backup verify", STORE, located=False)
     watch.command("backup extract", f"{STORE} {point} extracted --path /names/00000000.0", located=False)
+    actions.request(watch, "backup:DownloadRecoveryPointFile", f"POST {actions.OWN}/recovery-point-file",
+                    {"RecoveryPointArn": point, "EncodedPath": "/names/00000000.0"}, service="backup")
     files = f"#/backups/ID/{point.rpartition(':')[2]}"
     pages.console(watch, {"console #/backups, of a file system": "#/backups/ID", "console #/backups, files": files + "/names"})
     watch.command("backup restore, of one file", f"{point} --into big --path /names/00000000.0")

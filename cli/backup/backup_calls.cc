@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "cli/output/notice.h"
+#include "cli/output/safe_printf.h"
 #include "common/text.h"
 #include "control/health/status/phrases.h"
 
@@ -40,6 +41,15 @@ std::string BackupTimeOf(const boost::json::value& item, const char* member) {
 
 std::string BackupBytesOf(const boost::json::value& item, const char* member) {
   return control::ByteSizeText(item.at(member).to_number<uint64_t>());
+}
+
+void PrintBackupRules(const boost::json::object& schedule) {
+  for (const boost::json::value& rule : schedule.at("Rules").as_array()) {
+    const std::string days = TextOf(rule, "DeleteAfterDays");
+    SafePrintf("%s: next run (UTC) %s, kept %s\n", TextOf(rule, "RuleName"),
+               BackupTimeOf(rule, "NextExecutionDate"),
+               days.empty() ? "until deleted" : days + " days");
+  }
 }
 
 std::string RecoveryPointArn(const EfsCalls& calls, const std::string& point) {

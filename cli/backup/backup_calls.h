@@ -13,6 +13,9 @@ std::string IdInArn(const boost::json::value& item, const char* member);
 std::string BackupTimeOf(const boost::json::value& item, const char* member);
 std::string BackupBytesOf(const boost::json::value& item, const char* member);
 
+// A line for each rule in the answer of GetBackupSchedule.
+void PrintBackupRules(const boost::json::object& schedule);
+
 // Takes an id or an ARN.
 std::string RecoveryPointArn(const EfsCalls& calls, const std::string& point);
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "cli/backup/progress_meter.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
 #include "cli/input/store_flags.h"
+#include "cli/output/progress_meter.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/terminal.h"

@@ -7,7 +7,6 @@
 #include "cli/input/command.h"
 #include "cli/output/download_notice.h"
 #include "cli/output/safe_printf.h"
-#include "control/backup/service/plans.h"
 
 namespace openefs::cli {
 namespace {
@@ -16,19 +15,6 @@ struct BackupPolicyOptions : EfsOptions {
   std::string file_system;
   std::string setting;
 };
-
-absl::Status PrintAutomaticBackupRules(EfsCalls& calls) {
-  const auto plan = calls.Call("GetBackupPlan", {{"BackupPlanId", control::kAutomaticBackupPlan}});
-  if (!plan.ok()) return plan.status();
-  for (const boost::json::value& rule : plan->at("BackupPlan").at("Rules").as_array()) {
-    const boost::json::value* lifecycle = rule.as_object().if_contains("Lifecycle");
-    const std::string days = lifecycle == nullptr ? "" : TextOf(*lifecycle, "DeleteAfterDays");
-    SafePrintf("%s: next run (UTC) %s, kept %s\n", TextOf(rule, "RuleName"),
-               BackupTimeOf(rule, "NextExecutionDate"),
-               days.empty() || days == "-1" ? "until deleted" : days + " days");
-  }
-  return absl::OkStatus();
-}
 
 absl::Status RunBackupPolicy(EfsCalls& calls, const BackupPolicyOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
@@ -46,8 +32,10 @@ absl::Status RunBackupPolicy(EfsCalls& calls, const BackupPolicyOptions& options
   }
   const bool enabled = TextOf(reply->at("BackupPolicy"), "Status") == "ENABLED";
   SafePrintf("automatic backups of %s are %s\n", *id, enabled ? "on" : "off");
-  if (enabled) return PrintAutomaticBackupRules(calls);
-  return absl::OkStatus();
+  if (!enabled) return absl::OkStatus();
+  const auto schedule = calls.Call("GetBackupSchedule", {});
+  if (schedule.ok()) PrintBackupRules(*schedule);
+  return schedule.status();
 }
 
 }  // namespace

@@ -3,9 +3,9 @@
 #include <memory>
 #include <optional>
 
-#include "cli/backup/progress_meter.h"
 #include "cli/input/command.h"
 #include "cli/input/store_flags.h"
+#include "cli/output/progress_meter.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"

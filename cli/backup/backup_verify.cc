@@ -6,9 +6,9 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
-#include "cli/backup/progress_meter.h"
 #include "cli/input/command.h"
 #include "cli/input/store_flags.h"
+#include "cli/output/progress_meter.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/terminal.h"

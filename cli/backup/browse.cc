@@ -2,8 +2,10 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <cstdio>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -22,16 +24,12 @@
 #include "control/api/backup/describe_file.h"
 #include "control/backup/engine/point_rows.h"
 #include "control/backup/service/recovery_points.h"
+#include "control/backup/service/series.h"
 #include "control/health/status/phrases.h"
 #include "host/connection/find_root_key.h"
 
 namespace openefs::cli {
 namespace {
-
-struct OpenedPoint {
-  control::Repository repository;
-  pb::BackupManifest manifest;
-};
 
 absl::StatusOr<OpenedPoint> OpenPointInStore(const BrowseOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(const control::UnlockedStore store, UnlockStore(options.store));
@@ -59,31 +57,62 @@ absl::StatusOr<std::string> NewestPointOf(EfsCalls& calls, const std::string& id
   return point;
 }
 
-absl::StatusOr<OpenedPoint> OpenPointInCluster(const BrowseOptions& options) {
+absl::StatusOr<OpenedPoints> OpenPointsInStore(const BrowseOptions& options) {
+  OPENEFS_ASSIGN_OR_RETURN(const control::UnlockedStore store, UnlockStore(options.store));
+  OpenedPoints opened;
+  opened.problem = ForEachManifest(store.repository, options.point, Terminal(),
+                                   [&](const pb::BackupManifest& manifest) {
+                                     opened.points.push_back({store.repository, manifest});
+                                     return absl::OkStatus();
+                                   });
+  if (opened.points.empty()) return opened.problem;
+  return opened;
+}
+
+// The point that is named, or else the newest point of that file system, or all its points.
+absl::StatusOr<std::vector<pb::RecoveryPoint>> FindPointRecords(EfsCalls& calls,
+                                                                const std::string& name, bool all) {
+  control::Draft draft(calls.records(), /*again=*/false);
+  auto point = control::FindRecoveryPoint(draft, calls.account(), name.substr(name.rfind(':') + 1));
+  if (point) return std::vector{*point};
+  OPENEFS_ASSIGN_OR_RETURN(const std::string newest, NewestPointOf(calls, name));
+  point = control::FindRecoveryPoint(draft, calls.account(), newest);
+  OPENEFS_RETURN_IF_ERROR(draft.status());
+  if (!point) {
+    return absl::NotFoundError("there is no recovery point for " + name +
+                               ": see `openefs backup list`");
+  }
+  if (!all) return std::vector{*point};
+  return control::ListPointsOfSource(calls.records(), control::BackupSeries::Of(*point));
+}
+
+absl::StatusOr<OpenedPoints> OpenPointsInCluster(const BrowseOptions& options, bool all) {
   if (!IsValidUtf8(options.point))
     return absl::InvalidArgumentError(options.point + " is not valid UTF-8");
   OPENEFS_ASSIGN_OR_RETURN(const auto calls, EfsCalls::Connect(options.location, options.account));
-  control::Draft draft(calls->records(), /*again=*/false);
-  auto point = control::FindRecoveryPoint(draft, options.account,
-                                          options.point.substr(options.point.rfind(':') + 1));
-  if (!point) {
-    OPENEFS_ASSIGN_OR_RETURN(const std::string newest, NewestPointOf(*calls, options.point));
-    point = control::FindRecoveryPoint(draft, options.account, newest);
-  }
-  OPENEFS_RETURN_IF_ERROR(draft.status());
-  if (!point)
-    return absl::NotFoundError("there is no recovery point for " + options.point +
-                               ": see `openefs backup list`");
+  OPENEFS_ASSIGN_OR_RETURN(const auto records, FindPointRecords(*calls, options.point, all));
   OPENEFS_ASSIGN_OR_RETURN(const RootKeyPtr root_key,
                            FindRootKey(options.location, calls->records()));
-  OPENEFS_ASSIGN_OR_RETURN(const auto store,
-                           control::FindBackupStore(calls->records(), point->store()));
-  OPENEFS_ASSIGN_OR_RETURN(
-      const control::Repository repository,
-      control::OpenBackupStore(store, root_key.get(), std::make_shared<StopSignal>()));
-  OPENEFS_ASSIGN_OR_RETURN(auto manifest,
-                           repository.ReadManifest({point->source().id(), point->id()}));
-  return OpenedPoint{repository, std::move(manifest)};
+  const auto open_store = [&](const std::string& id) -> absl::StatusOr<control::Repository> {
+    OPENEFS_ASSIGN_OR_RETURN(const auto store, control::FindBackupStore(calls->records(), id));
+    return control::OpenBackupStore(store, root_key.get(), std::make_shared<StopSignal>());
+  };
+  std::map<std::string, absl::StatusOr<control::Repository>> stores;
+  OpenedPoints opened;
+  for (const pb::RecoveryPoint& point : records) {
+    if (!stores.contains(point.store())) stores.emplace(point.store(), open_store(point.store()));
+    const absl::StatusOr<control::Repository>& store = stores.at(point.store());
+    auto manifest = store.ok() ? store->ReadManifest({point.source().id(), point.id()})
+                               : absl::StatusOr<pb::BackupManifest>(store.status());
+    if (manifest.ok()) {
+      opened.points.push_back({*store, *std::move(manifest)});
+      continue;
+    }
+    if (records.size() == 1) return manifest.status();
+    ReportError(absl::DataLossError(absl::StrCat(point.id(), ": ", manifest.status().message())));
+    opened.problem = absl::DataLossError("some recovery points could not be searched");
+  }
+  return opened;
 }
 
 std::string SymbolicMode(const pb::InodeRecord& record) {
@@ -101,12 +130,8 @@ std::string SymbolicMode(const pb::InodeRecord& record) {
 
 }  // namespace
 
-void AddBrowseOptions(CLI::App& command, BrowseOptions* options) {
-  command
-      .add_option("point", options->point,
-                  "Id or ARN of a recovery point, or a file system for its newest")
-      ->required()
-      ->check(NotEmpty);
+void AddBrowseOptions(CLI::App& command, const char* point_help, BrowseOptions* options) {
+  command.add_option("point", options->point, point_help)->required()->check(NotEmpty);
   command.add_flag("--json", options->json, "Print one JSON object for each file");
   AddClusterLocationOptions(command, &options->location);
   AddAccountOption(command, options);
@@ -120,17 +145,30 @@ void AddBrowseOptions(CLI::App& command, BrowseOptions* options) {
   AddAsOfOption(command, &options->store)->needs(store);
 }
 
-absl::Status ForEachFileOfPoint(const BrowseOptions& options,
+absl::StatusOr<OpenedPoint> OpenPoint(const BrowseOptions& options) {
+  if (!options.store.url.empty()) return OpenPointInStore(options);
+  OPENEFS_ASSIGN_OR_RETURN(OpenedPoints opened, OpenPointsInCluster(options, /*all=*/false));
+  return std::move(opened.points.front());
+}
+
+absl::StatusOr<OpenedPoints> OpenPoints(const BrowseOptions& options) {
+  OPENEFS_ASSIGN_OR_RETURN(OpenedPoints opened, options.store.url.empty()
+                                                    ? OpenPointsInCluster(options, /*all=*/true)
+                                                    : OpenPointsInStore(options));
+  std::ranges::stable_sort(opened.points, std::greater(),
+                           [](const OpenedPoint& point) { return point.manifest.created_ms(); });
+  return opened;
+}
+
+absl::Status ForEachFileOfPoint(const OpenedPoint& point, const control::FileQuery& query,
                                 absl::FunctionRef<void(control::ListedFile)> visit) {
-  const auto open = options.store.url.empty() ? OpenPointInCluster : OpenPointInStore;
-  OPENEFS_ASSIGN_OR_RETURN(const OpenedPoint point, open(options));
   OPENEFS_RETURN_IF_ERROR(control::CheckRowFormat(point.manifest));
   if (const uint64_t lost = point.manifest.lost_files().count(); lost > 0) {
-    absl::FPrintF(stderr, "this recovery point is partial: it lacks data of %s\n",
-                  control::Counted(lost, "file"));
+    absl::FPrintF(stderr, "recovery point %s is partial: it lacks data of %s\n",
+                  point.manifest.id(), control::Counted(lost, "file"));
   }
   control::PointFiles files(point.repository, point.manifest);
-  control::FileLister lister(&files, options.query);
+  control::FileLister lister(&files, query);
   OPENEFS_RETURN_IF_ERROR(lister.Start());
   uint64_t damaged = 0;
   while (!lister.done()) {
@@ -148,14 +186,19 @@ absl::Status ForEachFileOfPoint(const BrowseOptions& options,
   return absl::DataLossError(absl::StrCat("the listing is incomplete; damaged paths: ", damaged));
 }
 
-void PrintListedFile(const control::ListedFile& file, bool json) {
-  if (json) return SafePrintf("%s\n", boost::json::serialize(control::backup::DescribeFile(file)));
+std::string ListedFileLine(const control::ListedFile& file) {
   const pb::InodeRecord& record = *file.record;
   const absl::Time modified = absl::FromUnixSeconds(record.mtime().seconds());
-  SafePrintf("%s %5d %5d %12s %s %s%s\n", SymbolicMode(record), record.uid(), record.gid(),
-             record.type() == pb::REGULAR ? absl::StrCat(record.size()) : "-",
-             absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", modified, absl::UTCTimeZone()), file.path,
-             record.type() == pb::SYMLINK ? " -> " + record.symlink_target() : "");
+  return absl::StrFormat(
+      "%s %5d %5d %12s %s %s%s", SymbolicMode(record), record.uid(), record.gid(),
+      record.type() == pb::REGULAR ? absl::StrCat(record.size()) : "-",
+      absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", modified, absl::UTCTimeZone()), file.path,
+      record.type() == pb::SYMLINK ? " -> " + record.symlink_target() : "");
+}
+
+void PrintListedFile(const control::ListedFile& file, bool json) {
+  SafePrintf("%s\n", json ? boost::json::serialize(control::backup::DescribeFile(file))
+                          : ListedFileLine(file));
 }
 
 }  // namespace openefs::cli

@@ -1,5 +1,6 @@
 // `openefs cluster token create`: what another host needs to join.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <string>
@@ -15,6 +16,7 @@
 #include "control/cluster/enrolment/join_tokens.h"
 #include "host/connection/cluster_connection.h"
 #include "host/setup/host_options.h"
+#include "host/stores/store_directory.h"
 
 namespace openefs::cli {
 namespace {
@@ -29,9 +31,16 @@ struct TokenOptions {
 absl::StatusOr<control::JoinToken> Create(const TokenOptions& options) {
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return cluster.status();
-  return IssueJoinToken(
+  auto token = IssueJoinToken(
       options.location, *cluster,
       {.lasts_ms = options.lasts_s * 1'000, .hosts = options.hosts, .roles = options.roles});
+  if (!token.ok() || !(options.roles.empty() || std::ranges::contains(options.roles, "control")))
+    return token;
+  metadata::RecordStore records(cluster->client.get());
+  if (const std::string store = FindStoreDirectory(records); !store.empty())
+    PrintNotice("Backups go to " + store +
+                ": mount the same directory there before the host joins.");
+  return token;
 }
 
 int RunTokenCreate(const TokenOptions& options) {

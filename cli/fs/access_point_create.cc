@@ -10,6 +10,8 @@
 #include "cli/input/command.h"
 #include "cli/input/efs_command.h"
 #include "cli/input/not_empty.h"
+#include "cli/user_groups/owners.h"
+#include "common/assign_or_return.h"
 #include "common/random.h"
 
 namespace openefs::cli {
@@ -21,25 +23,36 @@ struct NewAccessPointOptions : EfsOptions {
   std::string file_system;
   std::string name;
   std::string path = "/";
-  std::vector<uint32_t> user;   // uid, gid and further gids
-  std::vector<uint32_t> owner;  // uid and gid of the directory
+  std::vector<std::string> user;   // uid, gid and further gids
+  std::vector<std::string> owner;  // uid and gid of the directory
   std::string permissions = "0755";
 };
 
-json::object Request(const std::string& id, const NewAccessPointOptions& options) {
+// A user, and then groups.
+absl::StatusOr<json::array> FindOwnerIds(EfsCalls& calls, const std::vector<std::string>& owners) {
+  json::array ids;
+  for (const std::string& owner : owners) {
+    const OwnerKind kind = ids.empty() ? OwnerKind::kUser : OwnerKind::kGroup;
+    OPENEFS_ASSIGN_OR_RETURN(ids.emplace_back(nullptr), FindOwnerId(calls, kind, owner));
+  }
+  return ids;
+}
+
+absl::StatusOr<json::object> Request(EfsCalls& calls, const std::string& id,
+                                     const NewAccessPointOptions& options) {
+  OPENEFS_ASSIGN_OR_RETURN(const json::array owner, FindOwnerIds(calls, options.owner));
+  OPENEFS_ASSIGN_OR_RETURN(const json::array user, FindOwnerIds(calls, options.user));
   json::object root = {{"Path", options.path}};
-  if (!options.owner.empty()) {
-    root["CreationInfo"] = {{"OwnerUid", options.owner[0]},
-                            {"OwnerGid", options.owner[1]},
-                            {"Permissions", options.permissions}};
+  if (!owner.empty()) {
+    root["CreationInfo"] = {
+        {"OwnerUid", owner[0]}, {"OwnerGid", owner[1]}, {"Permissions", options.permissions}};
   }
   json::object request = {{"ClientToken", absl::BytesToHexString(SystemRandom::Get()->Bytes(16))},
                           {"FileSystemId", id},
                           {"RootDirectory", root}};
-  if (!options.user.empty()) {
-    const json::array more(options.user.begin() + 2, options.user.end());
-    request["PosixUser"] = {
-        {"Uid", options.user[0]}, {"Gid", options.user[1]}, {"SecondaryGids", more}};
+  if (!user.empty()) {
+    const json::array more(user.begin() + 2, user.end());
+    request["PosixUser"] = {{"Uid", user[0]}, {"Gid", user[1]}, {"SecondaryGids", more}};
   }
   if (!options.name.empty()) request["Tags"] = {{{"Key", "Name"}, {"Value", options.name}}};
   return request;
@@ -48,7 +61,8 @@ json::object Request(const std::string& id, const NewAccessPointOptions& options
 absl::Status Create(EfsCalls& calls, const NewAccessPointOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
-  const auto made = calls.Call("CreateAccessPoint", Request(*id, options));
+  OPENEFS_ASSIGN_OR_RETURN(const json::object request, Request(calls, *id, options));
+  const auto made = calls.Call("CreateAccessPoint", request);
   if (!made.ok()) return made.status();
   if (options.json) {
     PrintJson(*made);
@@ -68,13 +82,13 @@ void AddAccessPointCreateCommand(CLI::App& access_point, int* exit_code) {
   create->add_option("--name", options->name, "Display name");
   create->add_option("--path", options->path, "The directory that clients see as /")
       ->capture_default_str();
-  create->add_option("--user", options->user, "UID,GID[,GID...] enforced for all requests")
+  create->add_option("--user", options->user, "USER,GROUP[,GROUP...] enforced for all requests")
       ->delimiter(',')
       ->check(NotEmpty)
       ->expected(2, 18);
   create
       ->add_option("--owner", options->owner,
-                   "UID,GID that owns the root directory if the first mount has to create it")
+                   "USER,GROUP that owns the root directory if the first mount has to create it")
       ->delimiter(',')
       ->check(NotEmpty)
       ->expected(2);

@@ -14,6 +14,7 @@
 #include "cli/output/minutes.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
+#include "cli/user_groups/owners.h"
 #include "common/assign_or_return.h"
 #include "control/core/records/typed_records.h"
 
@@ -87,6 +88,10 @@ absl::Status PrintFileEvents(EfsCalls& calls, const FsAuditOptions& options,
                              const std::string& id) {
   boost::json::object request = options.filters;
   request["FileSystemId"] = id;
+  if (request.contains("Uid")) {
+    OPENEFS_ASSIGN_OR_RETURN(request["Uid"],
+                             FindOwnerId(calls, OwnerKind::kUser, ToText(request["Uid"])));
+  }
   if (!options.since.empty()) {
     OPENEFS_ASSIGN_OR_RETURN(const std::string start, StartOfPeriod(calls, options.since));
     request["StartTime"] = start;
@@ -152,7 +157,7 @@ void AddFileEventFilters(CLI::App& group, FsAuditOptions* options) {
   add("--event", "FileEvent", "Of this kind")
       ->check(
           CLI::IsMember({"mount", "unmount", "create", "link", "remove", "rename", "permissions"}));
-  add("--uid", "Uid", "Of this user id, effective or claimed");
+  add("--uid", "Uid", "Of this user, by name or id, effective or claimed");
   add("--client", "ClientAddress", "From this IP address");
   add("--inode", "Inode", "Of this inode number, under any name");
   group.add_option("--since", options->since, "Of this last period, such as 30m or 7d");

@@ -2,13 +2,17 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "cli/backup/backup_calls.h"
 #include "cli/input/command.h"
 #include "cli/input/efs_command.h"
 #include "cli/output/table.h"
+#include "common/assign_or_return.h"
+#include "common/return_if_error.h"
 #include "common/volume_tags.h"
 
 namespace openefs::cli {
@@ -25,25 +29,42 @@ std::string ClaimCell(const boost::json::value& description) {
   return VolumeClaimOf(file_system) + (IsKeptForSnapshots(file_system) ? " (deleted)" : "");
 }
 
-absl::Status List(EfsCalls& calls, bool as_json, bool quiet) {
-  const auto all = calls.List("DescribeFileSystems", "FileSystems", {});
-  if (!all.ok()) return all.status();
-  if (as_json) {
-    PrintJson(*all);
-    return absl::OkStatus();
+absl::Status AddLastGoodBackups(EfsCalls& calls, boost::json::array& file_systems) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto sources, calls.List("ListProtectedResources", "Results", {}));
+  std::map<std::string, boost::json::value> times;
+  for (const boost::json::value& source : sources) {
+    if (const boost::json::value* time = source.as_object().if_contains("LastGoodBackupTime"))
+      times[IdInArn(source, "ResourceArn")] = *time;
   }
+  for (boost::json::value& each : file_systems) {
+    if (const auto time = times.find(TextOf(each, "FileSystemId")); time != times.end())
+      each.as_object()["LastGoodBackupTime"] = time->second;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status List(EfsCalls& calls, bool as_json, bool quiet) {
+  auto all = calls.List("DescribeFileSystems", "FileSystems", {});
+  if (!all.ok()) return all.status();
   if (quiet) {
     for (const auto& each : *all) std::printf("%s\n", TextOf(each, "FileSystemId").c_str());
     return absl::OkStatus();
   }
+  OPENEFS_RETURN_IF_ERROR(AddLastGoodBackups(calls, *all));
+  if (as_json) {
+    PrintJson(*all);
+    return absl::OkStatus();
+  }
   const bool has_claims =
       std::ranges::any_of(*all, [](const auto& each) { return !ClaimCell(each).empty(); });
-  std::vector<std::string> row = {"ID", "NAME", "STATE", "BYTES", "MOUNT TARGETS"};
+  std::vector<std::string> row = {"ID",    "NAME",          "STATE",
+                                  "BYTES", "MOUNT TARGETS", "LAST GOOD BACKUP (UTC)"};
   if (has_claims) row.emplace_back("CLAIM");
   Table table(row);
   for (const boost::json::value& each : *all) {
-    row = {TextOf(each, "FileSystemId"), TextOf(each, "Name"), TextOf(each, "LifeCycleState"),
-           SizeOf(each), TextOf(each, "NumberOfMountTargets")};
+    row = {TextOf(each, "FileSystemId"),         TextOf(each, "Name"),
+           TextOf(each, "LifeCycleState"),       SizeOf(each),
+           TextOf(each, "NumberOfMountTargets"), BackupTimeOf(each, "LastGoodBackupTime")};
     if (has_claims) row.push_back(ClaimCell(each));
     table.Add(row);
   }

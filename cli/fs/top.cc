@@ -1,4 +1,4 @@
-// `openefs top`: the busiest clients and directories, every two seconds.
+// `openefs top`: the busiest clients, users and directories, every two seconds.
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -13,6 +13,7 @@
 #include "cli/input/command.h"
 #include "cli/input/efs_command.h"
 #include "cli/output/table.h"
+#include "cli/user_groups/owners.h"
 #include "control/file_systems/metering/top_activity.h"
 #include "host/roles/shutdown.h"
 
@@ -30,6 +31,7 @@ struct TopOptions : EfsOptions {
   std::string file_system;
   size_t rows = 10;
   bool once = false;
+  bool minutes = false;
 };
 
 std::span<const json::value> FirstOf(const json::value& list, size_t rows) {
@@ -40,11 +42,13 @@ std::string MillisecondsOf(const json::value& item, const char* member) {
   return absl::StrFormat("%.1f ms", item.at(member).to_number<double>() / 1'000);
 }
 
-void PrintClients(std::span<const json::value> clients) {
-  Table table({"CLIENT", "FILE SYSTEM", "REQUESTS/S", "METERED/S", "READ/S", "WRITTEN/S", "LATENCY",
-               "P99", "WAITED", "ACCESS POINT"});
-  for (const json::value& one : clients) {
-    table.Add({TextOf(one, "IpAddress"), TextOf(one, "FileSystemId"),
+// For clients and for users.
+void PrintRequesters(const char* heading, std::span<const json::value> requesters) {
+  const bool are_users = std::string_view(heading) == "USER";
+  Table table({heading, "FILE SYSTEM", "REQUESTS/S", "METERED/S", "READ/S", "WRITTEN/S", "LATENCY",
+               "P99", "WAITED", are_users ? "" : "ACCESS POINT"});
+  for (const json::value& one : requesters) {
+    table.Add({are_users ? OwnerTextOf(one) : TextOf(one, "IpAddress"), TextOf(one, "FileSystemId"),
                TextOf(one, "RequestsPerSecond"), BytesOf(one, "MeteredBytesPerSecond"),
                BytesOf(one, "ReadBytesPerSecond"), BytesOf(one, "WrittenBytesPerSecond"),
                MillisecondsOf(one, "RequestMicroseconds"), MillisecondsOf(one, "P99Microseconds"),
@@ -66,14 +70,18 @@ void PrintDirectories(std::span<const json::value> directories) {
 void Print(const json::object& activity, const TopOptions& options) {
   if (options.json) return PrintJson(activity);
   if (!options.once) std::fputs(::isatty(STDOUT_FILENO) ? kClearScreen : "\n", stdout);
-  PrintClients(FirstOf(activity.at("Clients"), options.rows));
+  PrintRequesters("CLIENT", FirstOf(activity.at("Clients"), options.rows));
+  std::printf("\n");
+  PrintRequesters("USER", FirstOf(activity.at("Users"), options.rows));
   std::printf("\n");
   PrintDirectories(FirstOf(activity.at("Directories"), options.rows));
+  std::puts(options.minutes ? "\nAverages of the last five minutes."
+                            : "\nAverages of the last two seconds; --minutes shows five minutes.");
 }
 
 // Goes on until it is interrupted, or until nobody reads its output.
 absl::Status Watch(EfsCalls& calls, const TopOptions& options) {
-  json::object members;
+  json::object members = {{"LastMinutes", options.minutes}};
   if (!options.file_system.empty()) {
     const auto id = calls.FindFileSystem(options.file_system);
     if (!id.ok()) return id.status();
@@ -94,11 +102,13 @@ absl::Status Watch(EfsCalls& calls, const TopOptions& options) {
 
 void AddTopCommand(CLI::App& app, int* exit_code) {
   auto options = std::make_shared<TopOptions>();
-  CLI::App* top = app.add_subcommand("top", "Show the busiest clients and directories");
+  CLI::App* top = app.add_subcommand(
+      "top", "Show the busiest clients, users and directories of the last seconds or minutes");
   top->add_option("file-system", options->file_system, "Id or name (default: all)");
   top->add_option("--rows", options->rows, "Rows per table")
       ->check(CLI::Range(size_t{1}, control::kMaxTopRows))
       ->capture_default_str();
+  top->add_flag("--minutes", options->minutes, "Average over five minutes instead of two seconds");
   top->add_flag("--once", options->once, "Print once and exit");
   AddEfsOptions(*top, options.get());
   top->callback([options, exit_code] {

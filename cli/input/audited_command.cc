@@ -19,9 +19,9 @@ namespace {
 constexpr std::string_view kUnauditedWords[] = {
     // These only read.
     "audit", "ca", "check", "describe", "du", "extract", "find", "fsck", "inspect", "list", "ls",
-    "status", "stores", "top", "usage", "verify", "clients", "locks",
+    "status", "stores", "top", "usage", "verify", "clients", "locks", "owners",
     // These change only through API calls, which have their own events.
-    "access-point", "evict", "jobs", "mount-target", "policy", "quota", "replication",
+    "access-point", "evict", "jobs", "mount-target", "policy", "quota", "replication", "schedule",
     "security-group", "snapshot", "user-groups"};
 
 // These may run while the system group cannot commit, so they start without waiting for it.

@@ -22,6 +22,7 @@
 #include "control/core/records/system_client.h"
 #include "control/health/notices/channels.h"
 #include "control/health/notices/settings.h"
+#include "host/connection/ca_file.h"
 #include "host/connection/cluster_connection.h"
 #include "host/connection/find_root_key.h"
 #include "metadata/rules.h"
@@ -63,9 +64,7 @@ absl::StatusOr<pb::NoticeSettings> SettingsOfOptions(const NoticeOptions& option
   settings.set_cluster_name(options.name);
   std::string ca_pem;
   if (!options.ca_file.empty()) {
-    OPENEFS_ASSIGN_OR_RETURN(ca_pem, ReadTextFile(options.ca_file));
-    if (!absl::StrContains(ca_pem, "BEGIN CERTIFICATE"))
-      return absl::InvalidArgumentError(options.ca_file + " has no PEM certificate");
+    OPENEFS_ASSIGN_OR_RETURN(ca_pem, ReadCaFile(options.ca_file));
   }
   std::string url = options.webhook;
   if (!options.webhook_file.empty()) {

@@ -1,4 +1,4 @@
-#include "cli/backup/progress_meter.h"
+#include "cli/output/progress_meter.h"
 
 #include <unistd.h>
 

@@ -1,29 +1,25 @@
 #include "cli/quota/quota_command.h"
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/numbers.h"
 #include "cli/fs/meter_text.h"
 #include "cli/output/table.h"
+#include "cli/user_groups/owners.h"
+#include "common/assign_or_return.h"
 
 namespace openefs::cli {
 namespace {
 
 void AddQuotaOwnerOption(CLI::App& group, const char* flag, const char* member, const char* help,
                          QuotaOptions* options) {
-  const auto set = [=](const std::string& text) {
-    uint32_t id = 0;
-    if (!absl::SimpleAtoi(text, &id))
-      throw CLI::ValidationError(flag, "'" + text + "' is not a numeric id");
-    options->members[member] = id;
-  };
-  group.add_option_function<std::string>(flag, set, help)->type_name("ID");
+  const auto set = [=](const std::string& text) { options->members[member] = text; };
+  group.add_option_function<std::string>(flag, set, help)->type_name("NAME|ID");
 }
 
 std::string QuotaTitle(const boost::json::value& quota) {
   const std::string type = TextOf(quota, "Type");
   if (type == "DIRECTORY") return TextOf(quota, "Directory");
-  if (type == "USER") return "user " + TextOf(quota, "Uid");
-  return type == "GROUP" ? "group " + TextOf(quota, "Gid") : "file system";
+  if (type == "USER") return "user " + OwnerTextOf(quota);
+  return type == "GROUP" ? "group " + OwnerTextOf(quota) : "file system";
 }
 
 }  // namespace
@@ -63,6 +59,11 @@ absl::StatusOr<boost::json::object> QuotaRequest(EfsCalls& calls, const QuotaOpt
   if (!id.ok()) return id.status();
   boost::json::object members = options.members;
   members["FileSystemId"] = *id;
+  for (const auto& [member, kind] :
+       {std::pair("Uid", OwnerKind::kUser), {"Gid", OwnerKind::kGroup}}) {
+    if (!members.contains(member)) continue;
+    OPENEFS_ASSIGN_OR_RETURN(members[member], FindOwnerId(calls, kind, ToText(members[member])));
+  }
   return members;
 }
 

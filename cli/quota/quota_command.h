@@ -19,7 +19,7 @@ struct QuotaOptions : EfsOptions {
 CLI::App& AddQuotaOptions(CLI::App& command, QuotaOptions* options);
 CLI::Option* AddEachInOption(CLI::App& which, QuotaOptions* options);
 
-// `options.members` with FileSystemId.
+// `options.members` with FileSystemId, and with numbers for the names of owners.
 absl::StatusOr<boost::json::object> QuotaRequest(EfsCalls& calls, const QuotaOptions& options);
 
 void PrintQuotas(const boost::json::array& quotas, const boost::json::array& defaults = {});

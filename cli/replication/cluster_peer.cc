@@ -8,10 +8,11 @@
 #include "cli/input/not_empty.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
-#include "common/text_file.h"
+#include "common/assign_or_return.h"
 #include "control/core/records/typed_records.h"
 #include "control/file_systems/replication/credential_variables.h"
 #include "control/file_systems/replication/peers.h"
+#include "host/connection/ca_file.h"
 #include "host/connection/find_root_key.h"
 #include "proto/efs_keys.h"
 
@@ -34,11 +35,7 @@ absl::Status RunPeerAdd(EfsCalls& calls, const PeerOptions& options) {
   peer.set_region(options.region);
   peer.set_endpoint(options.endpoint);
   if (!options.ca_file.empty()) {
-    const auto ca = ReadTextFile(options.ca_file);
-    if (!ca.ok()) return ca.status();
-    if (ca->find("-----BEGIN CERTIFICATE-----") == std::string::npos)
-      return absl::InvalidArgumentError(options.ca_file + " has no PEM certificate");
-    peer.set_ca(*ca);
+    OPENEFS_ASSIGN_OR_RETURN(*peer.mutable_ca(), ReadCaFile(options.ca_file));
   }
   const auto root_key = FindRootKey(options.location, calls.records());
   if (!root_key.ok()) return root_key.status();

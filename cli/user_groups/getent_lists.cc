@@ -22,6 +22,8 @@ namespace openefs::cli {
 namespace {
 
 using EntryFields = std::vector<absl::string_view>;
+// Of /etc/passwd. What follows them stays in one piece, however many colons it has.
+constexpr int kMostEntryFields = 7;
 
 absl::StatusOr<uint32_t> ParseNumericId(absl::string_view text, const char* what) {
   uint32_t id = 0;
@@ -51,7 +53,7 @@ absl::Status ForEachEntryOf(const NamedText& file, Memberships& read,
   for (absl::string_view line : absl::StrSplit(file.text, '\n')) {
     const auto place = [&, here = ++number] { return absl::StrCat(file.name, ", line ", here); };
     line = absl::StripAsciiWhitespace(line);
-    const EntryFields fields = absl::StrSplit(line, ':');
+    const EntryFields fields = absl::StrSplit(line, absl::MaxSplits(':', kMostEntryFields));
     if (line.empty() || IsNisLine(fields)) continue;
     if (line[0] == '#') {
       if (!HasId(fields) || std::exchange(has_commented_entry, true)) continue;
@@ -85,6 +87,7 @@ class MembershipReader {
     OPENEFS_ASSIGN_OR_RETURN(const uint32_t gid, ParseNumericId(fields[3], "gid"));
     known = uid;
     read_.users[uid].push_back(gid);
+    read_.names.users.try_emplace(uid, fields[0]);
     return absl::OkStatus();
   }
 
@@ -94,6 +97,7 @@ class MembershipReader {
       return absl::InvalidArgumentError("expected name:password:gid:members");
     }
     OPENEFS_ASSIGN_OR_RETURN(const uint32_t gid, ParseNumericId(fields[2], "gid"));
+    read_.names.groups.try_emplace(gid, fields[0]);
     if (fields.size() == 3) return absl::OkStatus();
     for (absl::string_view name : absl::StrSplit(fields[3], ',', absl::SkipWhitespace())) {
       names_[absl::StripAsciiWhitespace(name)].gids.push_back(gid);

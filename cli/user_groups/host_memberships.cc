@@ -78,6 +78,7 @@ class MembershipSearch {
       std::vector<uint32_t> gids = GroupsOfHostUser(user);
       std::ranges::sort(gids);
       gids.erase(std::unique(gids.begin(), gids.end()), gids.end());
+      NoteNames(user, gids);
       if (gids.size() > kMaxGroups && !AreOwnGroups(user, gids, local)) continue;
       std::vector<uint32_t>& all = read_.users[user.uid];
       all.insert(all.end(), gids.begin(), gids.end());
@@ -89,6 +90,13 @@ class MembershipSearch {
  private:
   void Add(HostUser user) {
     if (user.uid != 0) users_.try_emplace({user.uid, user.name}, user);
+  }
+
+  void NoteNames(const HostUser& user, const std::vector<uint32_t>& gids) {
+    read_.names.users.try_emplace(user.uid, user.name);
+    for (const uint32_t gid : gids) {
+      if (!read_.names.groups.contains(gid)) read_.names.groups[gid] = NameOfHostGroup(gid);
+    }
   }
 
   bool Take(const std::string& asked, absl::StatusOr<HostUser> user) {

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "control/core/resources/owner_names.h"
+
 namespace openefs::cli {
 
 // By uid. The gids ascend.
@@ -19,6 +21,7 @@ struct Memberships {
   std::set<uint32_t> unanswered;      // users about whom the directory service could not be asked
   std::vector<std::string> gaps;      // each a clause; any makes the upload fail in the end
   std::vector<std::string> warnings;  // likewise, but perhaps nothing is wrong
+  control::OwnerNames names;
 };
 
 // For a message: in quotes, and cut short.

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "common/files.h"
+#include "control/core/resources/owner_names.h"
 
 namespace openefs::cli {
 namespace {
@@ -25,11 +26,17 @@ absl::StatusOr<HostUser> ToHostUser(const passwd* entry) {
   return HostUser{entry->pw_name, entry->pw_uid, entry->pw_gid};
 }
 
+// Some services copy a name to the stack, and abort the process if it is very long.
+template <typename Entry>
+const Entry* LookUpName(Entry* (*look_up)(const char*), const std::string& name) {
+  errno = 0;
+  return name.size() > control::kMaxOwnerNameBytes ? nullptr : look_up(name.c_str());
+}
+
 }  // namespace
 
 absl::StatusOr<HostUser> FindHostUser(const std::string& name) {
-  errno = 0;
-  return ToHostUser(::getpwnam(name.c_str()));
+  return ToHostUser(LookUpName(::getpwnam, name));
 }
 
 absl::StatusOr<HostUser> FindHostUser(uint32_t uid) {
@@ -38,12 +45,22 @@ absl::StatusOr<HostUser> FindHostUser(uint32_t uid) {
 }
 
 absl::StatusOr<std::vector<std::string>> MembersOfHostGroup(const std::string& group) {
-  errno = 0;
-  const struct group* const entry = ::getgrnam(group.c_str());
+  const struct group* const entry = LookUpName(::getgrnam, group);
   if (entry == nullptr) return NameServiceError();
   std::vector<std::string> members;
   for (char** member = entry->gr_mem; *member != nullptr; ++member) members.emplace_back(*member);
   return members;
+}
+
+absl::StatusOr<uint32_t> FindHostGroup(const std::string& name) {
+  const group* const entry = LookUpName(::getgrnam, name);
+  if (entry == nullptr) return NameServiceError();
+  return entry->gr_gid;
+}
+
+std::string NameOfHostGroup(uint32_t gid) {
+  const group* const entry = ::getgrgid(gid);
+  return entry == nullptr ? "" : entry->gr_name;
 }
 
 std::vector<uint32_t> GroupsOfHostUser(const HostUser& user) {

@@ -19,6 +19,9 @@ struct HostUser {
 absl::StatusOr<HostUser> FindHostUser(const std::string& name);
 absl::StatusOr<HostUser> FindHostUser(uint32_t uid);
 absl::StatusOr<std::vector<std::string>> MembersOfHostGroup(const std::string& group);
+absl::StatusOr<uint32_t> FindHostGroup(const std::string& name);
+// Empty: it is not known.
+std::string NameOfHostGroup(uint32_t gid);
 
 // What a login gets. It needs neither a list of all groups nor their members.
 std::vector<uint32_t> GroupsOfHostUser(const HostUser& user);

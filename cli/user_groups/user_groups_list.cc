@@ -8,18 +8,21 @@
 #include "cli/input/command.h"
 #include "cli/input/efs_command.h"
 #include "cli/output/table.h"
+#include "cli/user_groups/owners.h"
 #include "common/assign_or_return.h"
 
 namespace openefs::cli {
 namespace {
 
 struct ListUserGroupsOptions : EfsOptions {
-  std::optional<uint32_t> uid;
+  std::optional<std::string> user;
 };
 
 absl::Status RunUserGroupsList(EfsCalls& calls, const ListUserGroupsOptions& options) {
   boost::json::object request;
-  if (options.uid) request["Uid"] = *options.uid;
+  if (options.user) {
+    OPENEFS_ASSIGN_OR_RETURN(request["Uid"], FindOwnerId(calls, OwnerKind::kUser, *options.user));
+  }
   OPENEFS_ASSIGN_OR_RETURN(const auto users, calls.List("DescribeUserGroups", "Users", request));
   if (options.json) {
     PrintJson(users);
@@ -31,7 +34,7 @@ absl::Status RunUserGroupsList(EfsCalls& calls, const ListUserGroupsOptions& opt
   Table table({"UID", "GROUPS", "GIDS"});
   for (const boost::json::value& user : users) {
     const boost::json::array& gids = user.at("Gids").as_array();
-    table.Add({TextOf(user, "Uid"), absl::StrCat(gids.size()), absl::StrJoin(gids, ",", append)});
+    table.Add({OwnerTextOf(user), absl::StrCat(gids.size()), absl::StrJoin(gids, ",", append)});
   }
   table.Print();
   return absl::OkStatus();
@@ -43,7 +46,7 @@ void AddUserGroupsListCommand(CLI::App& user_groups, int* exit_code) {
   auto options = std::make_shared<ListUserGroupsOptions>();
   CLI::App* command =
       user_groups.add_subcommand("list", "List the users who are in more than 16 groups");
-  command->add_option("--user", options->uid, "Only the user with this numeric id");
+  command->add_option("--user", options->user, "Only this user, by name or id");
   AddEfsOptions(*command, options.get());
   AddAccountOption(*command, options.get());
   command->callback([options, exit_code] {

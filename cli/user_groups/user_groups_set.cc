@@ -150,7 +150,12 @@ absl::StatusOr<Memberships> ReadFromHost(const SetUserGroupsOptions& options,
                              ReadListOfUsers("--users-from", options.users_from));
     for (absl::string_view line : absl::StrSplit(file.text, '\n', absl::SkipWhitespace())) {
       line = absl::StripAsciiWhitespace(line);
-      if (line[0] != '#') selectors.emplace_back(line);
+      if (line[0] == '#') continue;
+      if (line.size() > control::kMaxOwnerNameBytes) {
+        return absl::InvalidArgumentError(absl::StrCat(file.name, " has a line of ", line.size(),
+                                                       " bytes: give one user or group per line"));
+      }
+      selectors.emplace_back(line);
     }
     if (selectors.size() == options.users.size()) {
       return absl::InvalidArgumentError(file.name + " has no entries");
@@ -202,6 +207,7 @@ absl::Status RunUserGroupsSet(EfsCalls& calls, const SetUserGroupsOptions& optio
   const bool is_current =
       std::ranges::none_of(read.unanswered, [&](uint32_t uid) { return stored.contains(uid); });
   OPENEFS_RETURN_IF_ERROR(SendUserChanges(calls, changes, is_current));
+  OPENEFS_RETURN_IF_ERROR(control::AddOwnerNames(calls.records(), calls.account(), read.names));
   PrintUpload(options.json, table.size(), changes, read.gaps);
   if (read.gaps.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError("the upload is incomplete; all else in it is in force");
@@ -213,7 +219,8 @@ void AddUserGroupsSetCommand(CLI::App& user_groups, int* exit_code) {
   auto options = std::make_shared<SetUserGroupsOptions>();
   CLI::App* command = user_groups.add_subcommand(
       "set",
-      "Upload the groups of this host's users; `fs update --user-groups on` puts them to use");
+      "Upload the names and groups of this host's users. The groups count after `fs update "
+      "--user-groups on`");
   CLI::Option* users =
       command
           ->add_option(

@@ -55,6 +55,14 @@ absl::Status RegisterNewRole(const RoleConfig& config) {
   return RegisterOwnLocation(records, config, config.node_id);
 }
 
+void CheckBackupStore(const RoleConfig& config, Remarks& remarks) {
+  const absl::StatusOr<calls::SecurityPtr> security = BorrowRoleSecurity(config);
+  if (!security.ok()) return;
+  const auto client = ConnectToMetadata(config, *security, {.patience_ms = kAskMs});
+  metadata::RecordStore records(client.get());
+  WarnOfUnreachableStore(records, remarks);
+}
+
 bool ServesClients(const RoleConfig& config) {
   return config.role == Role::kControl || config.role == Role::kFrontend;
 }
@@ -154,6 +162,9 @@ class Join {
       OPENEFS_RETURN_IF_ERROR(Complete(enrolled, enrolled.roles[i], fresh[i]));
     for (const HostRole* role : fresh) OPENEFS_RETURN_IF_ERROR(RegisterNewRole(role->config));
     for (HostRole* role : fresh) OPENEFS_RETURN_IF_ERROR(AddNetwork(role));
+    for (const HostRole* role : fresh) {
+      if (role->config.role == Role::kControl) CheckBackupStore(role->config, remarks_);
+    }
     // If the cluster does not answer, the disk holds a second copy, which is safe.
     PrepareSecondDisk(plan_.options, plan_.roles, remarks_).IgnoreError();
     for (HostRole* role : fresh) OPENEFS_RETURN_IF_ERROR(WriteHostRole(plan_.options, role));

@@ -52,6 +52,8 @@ absl::Status RunBucketSet(const BucketSetOptions& options, Remarks& remarks) {
   OPENEFS_ASSIGN_OR_RETURN(const auto stores, control::ListBackupStores(command->records()));
   for (const pb::BackupStore& store : stores)
     OPENEFS_RETURN_IF_ERROR(CheckApart(settings.bucket.location(), store.location()));
+  OPENEFS_ASSIGN_OR_RETURN(const control::StoreAccess writer, StoreAccessOf(options.store));
+  OPENEFS_RETURN_IF_ERROR(CheckServerAnswers(writer));
   OPENEFS_ASSIGN_OR_RETURN(const std::vector<std::string> unchecked,
                            control::SetBucket(command->context(), root_key.get(), settings));
   remarks.Say(

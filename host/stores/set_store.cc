@@ -1,5 +1,8 @@
 #include "host/stores/set_store.h"
 
+#include <unistd.h>
+
+#include <cerrno>
 #include <filesystem>
 #include <string>
 
@@ -9,6 +12,8 @@
 #include "common/helm_release.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
+#include "common/text.h"
+#include "control/backup/repository/recovery_key.h"
 #include "control/backup/service/store_change.h"
 #include "control/backup/service/store_prober.h"
 #include "control/core/records/system_client.h"
@@ -34,6 +39,16 @@ absl::Status CheckKeyLeavesPod(const std::string& key_file) {
   return absl::OkStatus();
 }
 
+// Before the store's directory is made, and a node restarted for it.
+absl::Status CheckKeyFile(const std::string& key_file) {
+  std::error_code unknown;
+  if (std::filesystem::exists(key_file, unknown))
+    return control::ReadRecoveryKey(key_file).status();
+  const std::string directory = std::filesystem::absolute(key_file, unknown).parent_path();
+  if (::access(directory.c_str(), W_OK | X_OK) == 0) return absl::OkStatus();
+  return absl::ErrnoToStatus(errno, "cannot create the recovery key " + key_file);
+}
+
 absl::Status CheckApartFromColdData(const StoreCluster& cluster, const pb::StoreLocation& store) {
   OPENEFS_ASSIGN_OR_RETURN(const auto state, control::GetClusterState(*cluster.connection.client));
   if (!state.map().has_bucket()) return absl::OkStatus();
@@ -54,6 +69,8 @@ absl::Status RunSetStore(const SetStoreOptions& options, Remarks& remarks) {
   const bool is_directory = url.starts_with('/');
   if (is_directory && LiesIn(key_file, url))
     return absl::InvalidArgumentError("the recovery key must not be inside the store");
+  if (!IsValidUtf8(url)) return absl::InvalidArgumentError("the store's path must be UTF-8");
+  OPENEFS_RETURN_IF_ERROR(CheckKeyFile(key_file));
   const absl::StatusOr<StoreCluster> cluster = ConnectForStores(options.location);
   if (!cluster.ok()) return cluster.status();
   metadata::RecordStore records(cluster->connection.client.get());
@@ -61,11 +78,12 @@ absl::Status RunSetStore(const SetStoreOptions& options, Remarks& remarks) {
     return options.accept_lost_backups ? absl::OkStatus()
                                        : control::CheckKeepsRecoveryPoints(records, *access);
   };
+  OPENEFS_RETURN_IF_ERROR(CheckApartFromColdData(*cluster, access->location));
+  OPENEFS_RETURN_IF_ERROR(CheckServerAnswers(*access));
   OPENEFS_RETURN_IF_ERROR(check_points());
   OPENEFS_ASSIGN_OR_RETURN(const auto notices, control::CheckStoreRules(*access));
   if (is_directory)
     OPENEFS_RETURN_IF_ERROR(PrepareStoreDirectory(url, options.location.config, remarks));
-  OPENEFS_RETURN_IF_ERROR(CheckApartFromColdData(*cluster, access->location));
   control::StoreTrialResult trial;
   const auto try_everywhere = [&](const pb::BackupStore& store) -> absl::Status {
     const auto tried = control::TryStoreOnControlNodes(*cluster->connection.client,

@@ -14,6 +14,7 @@
 #include "common/files.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
+#include "control/backup/engine/store_marks_layout.h"
 #include "control/backup/engine/stores.h"
 #include "control/web/object_store/descriptor.h"
 #include "host/connection/cluster_connection.h"
@@ -91,6 +92,14 @@ absl::Status AllowStoreDirectory(const std::string& path, const std::string& con
   return AwaitRole(host, *node);
 }
 
+// Empty: there is none, or the cluster does not answer.
+pb::BackupStore CurrentStoreOf(metadata::RecordStore& records) {
+  const std::string id =
+      records.Read(control::kCurrentBackupStore).value_or(metadata::Record()).value;
+  return id.empty() ? pb::BackupStore()
+                    : control::FindBackupStore(records, id).value_or(pb::BackupStore());
+}
+
 absl::Status AllowWrittenStores(const std::string& config, Remarks& remarks) {
   OPENEFS_ASSIGN_OR_RETURN(const ClusterConnection cluster, ConnectToCluster({.config = config}));
   metadata::RecordStore records(cluster.client.get());
@@ -123,6 +132,23 @@ void AllowStoreDirectories(const std::string& config, Remarks& remarks) {
   if (const absl::Status allowed = AllowWrittenStores(config, remarks); !allowed.ok())
     remarks.Note(
         absl::StrCat("warning: this host may be unable to write backups: ", allowed.message()));
+}
+
+std::string FindStoreDirectory(metadata::RecordStore& records) {
+  const std::string url = CurrentStoreOf(records).location().url();
+  return url.starts_with('/') ? url : "";
+}
+
+void WarnOfUnreachableStore(metadata::RecordStore& records, Remarks& remarks) {
+  const pb::BackupStore store = CurrentStoreOf(records);
+  const std::string& url = store.location().url();
+  if (!url.starts_with('/')) return;
+  const auto objects = control::ConnectToStore({store.location()}, std::make_shared<StopSignal>());
+  if (objects.ok() && control::CheckHoldsStore(**objects, store).ok()) return;
+  remarks.Note(absl::StrCat(
+      "warning: this host cannot reach the backup store ", url,
+      ", so backups will fail here. Mount the same directory at that path and run this again, or "
+      "choose a store that all hosts reach: openefs backup set-store --help"));
 }
 
 void WarnOfSharedDisk(const std::string& path, const std::string& config, Remarks& remarks) {

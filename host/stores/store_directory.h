@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "host/connection/remarks.h"
+#include "metadata/client/record_store.h"
 
 namespace openefs {
 
@@ -16,6 +17,12 @@ absl::Status PrepareStoreDirectory(const std::string& path, const std::string& c
 // Lets the new unit of a control node write to the stores that the cluster has. A failure only
 // warns.
 void AllowStoreDirectories(const std::string& config, Remarks& remarks);
+
+// The directory that takes the cluster's new backups. Empty: its store is no directory, it has
+// none, or the cluster does not answer.
+std::string FindStoreDirectory(metadata::RecordStore& records);
+// For a host that is about to get a control node.
+void WarnOfUnreachableStore(metadata::RecordStore& records, Remarks& remarks);
 
 // Warns if it shares a disk with a node of this host.
 void WarnOfSharedDisk(const std::string& path, const std::string& config, Remarks& remarks);

@@ -7,8 +7,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
-#include "common/text_file.h"
+#include "common/clock.h"
+#include "common/return_if_error.h"
 #include "control/web/http/credentials.h"
+#include "control/web/object_store/s3_store.h"
+#include "host/connection/ca_file.h"
 
 namespace openefs {
 namespace {
@@ -78,11 +81,7 @@ absl::StatusOr<control::StoreAccess> StoreAccessOf(const BackupStoreOptions& opt
     OPENEFS_ASSIGN_OR_RETURN(access.as_of, ParseAsOf(options.as_of));
   }
   if (!options.ca_file.empty()) {
-    const absl::StatusOr<std::string> pem = ReadTextFile(options.ca_file);
-    if (!pem.ok()) return pem.status();
-    if (!absl::StrContains(*pem, "BEGIN CERTIFICATE"))
-      return absl::InvalidArgumentError(options.ca_file + " has no PEM certificate");
-    access.location.set_ca_pem(*pem);
+    OPENEFS_ASSIGN_OR_RETURN(*access.location.mutable_ca_pem(), ReadCaFile(options.ca_file));
   }
   if (options.machine_role) return access;
   KmsSettings source;
@@ -108,6 +107,23 @@ absl::StatusOr<control::StoreAccess> PermanentStoreAccess(const BackupStoreOptio
   return access;
 }
 
+absl::Status CheckServerAnswers(const control::StoreAccess& access) {
+  constexpr int64_t kFirstAnswerS = 10;
+  if (access.location.url().starts_with('/')) return absl::OkStatus();
+  control::S3Options options = control::S3OptionsOf(access);
+  options.patience = {.retry_ms = 0, .request_ms = kFirstAnswerS * 1'000};
+  OPENEFS_ASSIGN_OR_RETURN(const auto store,
+                           control::MakeS3Store(options, std::make_shared<StopSignal>()));
+  const int64_t began_ms = SystemClock::Get()->MonotonicMs();
+  const absl::Status read = store->Get("config", 0, 1).status();
+  // Other errors come quickly, and the command explains them.
+  if (!absl::IsUnavailable(read) ||
+      SystemClock::Get()->MonotonicMs() - began_ms < (kFirstAnswerS - 1) * 1'000)
+    return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(access.location.endpoint(), " has not answered in ",
+                                             kFirstAnswerS, " s (", read.message(), ")"));
+}
+
 absl::Status CheckApart(const pb::StoreLocation& cold_data, const pb::StoreLocation& backups) {
   const auto prefix_of = [](const pb::StoreLocation& store) {
     return absl::StrCat(store.endpoint(), " ", store.url(), store.url().ends_with('/') ? "" : "/");
@@ -124,6 +140,7 @@ absl::Status CheckApart(const pb::StoreLocation& cold_data, const pb::StoreLocat
 absl::StatusOr<control::UnlockedStore> UnlockStore(const BackupStoreOptions& options) {
   const absl::StatusOr<control::StoreAccess> access = StoreAccessOf(options);
   if (!access.ok()) return access.status();
+  OPENEFS_RETURN_IF_ERROR(CheckServerAnswers(*access));
   auto store = control::UnlockStore(*access, options.recovery_key_file);
   if (!absl::IsNotFound(store.status()) || options.as_of.empty()) return store;
   return absl::NotFoundError(options.url + " held no backup store at " + options.as_of +

@@ -28,6 +28,9 @@ absl::StatusOr<control::StoreAccess> StoreAccessOf(const BackupStoreOptions& opt
 // For a store that the cluster will remember. Refuses credentials that expire.
 absl::StatusOr<control::StoreAccess> PermanentStoreAccess(const BackupStoreOptions& options);
 
+// Jobs wait for minutes before an S3 server that hangs. A command asks it first, and gives up soon.
+absl::Status CheckServerAnswers(const control::StoreAccess& access);
+
 // FAILED_PRECONDITION: whoever deletes the prefix of one would delete objects of the other.
 absl::Status CheckApart(const pb::StoreLocation& cold_data, const pb::StoreLocation& backups);
 

@@ -161,7 +161,7 @@ boost::asio::awaitable<void> CompoundRunner::RunInTurn(size_t first, metering::R
   context_.io.changes = ExpectedIo(ran, {}).value_or(metering::RequestIo()).changes;
   CountStoredBytes(expected.written_bytes, &context_);
   context_.io.message_bytes = std::max<uint64_t>(context_.io.message_bytes, reply_.size());
-  ticket.Settle(context_.io, context_.registers.current().inode());
+  ticket.Settle(context_.io, context_.registers.current().inode(), context_.credentials.uid());
 }
 
 boost::asio::awaitable<void> CompoundRunner::RunAll(size_t first) {

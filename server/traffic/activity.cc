@@ -7,23 +7,75 @@ namespace openefs::traffic {
 namespace {
 
 constexpr int64_t kWindowNs = 2'000'000'000;
-// Together some 3 KB of a front-end's heartbeat.
+constexpr int64_t kMinuteNs = 60'000'000'000;
+constexpr int64_t kWholeMinutes = 5;
+// Together some 4 KB of a front-end's heartbeat.
 constexpr int kMostClients = 16;
 constexpr int kSamples = 64;
+// A flow keeps up to six minutes, and a front-end may have thousands of flows.
+constexpr int kSamplesOfMinute = 32;
+// Each takes some 300 bytes until its window ends, and clients choose their uids.
+constexpr size_t kMostUsersOfWindow = 1'024;
+
+using ClientCounts = google::protobuf::RepeatedPtrField<pb::Activity::Client>;
+
+void KeepBusiest(ClientCounts& clients) {
+  const int kept = std::min(clients.size(), kMostClients);
+  std::partial_sort(
+      clients.pointer_begin(), clients.pointer_begin() + kept, clients.pointer_end(),
+      [](const auto* a, const auto* b) { return a->metered_bytes() > b->metered_bytes(); });
+  clients.DeleteSubrange(kept, clients.size() - kept);
+}
+
+void AddCounts(const pb::Activity::Client& part, pb::Activity::Client& sum) {
+  sum.set_requests(sum.requests() + part.requests());
+  sum.set_read_bytes(sum.read_bytes() + part.read_bytes());
+  sum.set_written_bytes(sum.written_bytes() + part.written_bytes());
+  sum.set_metered_bytes(sum.metered_bytes() + part.metered_bytes());
+  sum.set_request_us(sum.request_us() + part.request_us());
+  sum.set_waited_us(sum.waited_us() + part.waited_us());
+  sum.mutable_latencies()->Resize(std::max(sum.latencies_size(), part.latencies_size()), 0);
+  for (int i = 0; i < part.latencies_size(); ++i)
+    sum.set_latencies(i, sum.latencies(i) + part.latencies(i));
+}
+
+void MergeClients(const ClientCounts& parts, ClientCounts& sums) {
+  for (const pb::Activity::Client& part : parts) {
+    const auto sum = std::find_if(sums.begin(), sums.end(), [&](const auto& each) {
+      return each.uid() == part.uid() && each.address() == part.address();
+    });
+    if (sum == sums.end()) {
+      *sums.Add() = part;
+    } else {
+      AddCounts(part, *sum);
+    }
+  }
+}
 
 }  // namespace
 
+void Activity::Client::Add(const Outcome& outcome, uint64_t metered_bytes, int64_t now_ns) {
+  latencies.Observe(now_ns - outcome.came_ns);
+  counts.set_requests(counts.requests() + 1);
+  counts.set_read_bytes(counts.read_bytes() + outcome.io.read_bytes);
+  counts.set_written_bytes(counts.written_bytes() + outcome.io.written_bytes);
+  counts.set_metered_bytes(counts.metered_bytes() + metered_bytes);
+  counts.set_request_us(counts.request_us() +
+                        static_cast<uint64_t>(now_ns - outcome.came_ns) / 1'000);
+  counts.set_waited_us(counts.waited_us() + static_cast<uint64_t>(outcome.waited_ns) / 1'000);
+}
+
+pb::Activity::Client Activity::Client::Finish() && {
+  counts.mutable_latencies()->Assign(latencies.counts().begin(), latencies.counts().end());
+  return std::move(counts);
+}
+
 void Activity::Add(const std::string& address, const Outcome& outcome, int64_t now_ns) {
   const uint64_t metered = metering::MeteredBytes(outcome.io);
-  auto& [client, latencies] = clients_[address];
-  latencies.Observe(now_ns - outcome.came_ns);
-  client.set_requests(client.requests() + 1);
-  client.set_read_bytes(client.read_bytes() + outcome.io.read_bytes);
-  client.set_written_bytes(client.written_bytes() + outcome.io.written_bytes);
-  client.set_metered_bytes(client.metered_bytes() + metered);
-  client.set_request_us(client.request_us() +
-                        static_cast<uint64_t>(now_ns - outcome.came_ns) / 1'000);
-  client.set_waited_us(client.waited_us() + static_cast<uint64_t>(outcome.waited_ns) / 1'000);
+  metered_bytes_ += metered;
+  clients_[address].Add(outcome, metered, now_ns);
+  if (users_.size() < kMostUsersOfWindow || users_.contains(outcome.uid))
+    users_[outcome.uid].Add(outcome, metered, now_ns);
   Sample(outcome.inode, metered);
 }
 
@@ -39,23 +91,59 @@ void Activity::Sample(uint64_t inode, uint64_t metered_bytes) {
   sample->set_metered_bytes(static_cast<uint32_t>(metered_bytes));
 }
 
+// Each sample of the sum is a reservoir of one, so it is drawn evenly from the requests of both.
+void Activity::Merge(const pb::Activity& part, int samples, pb::Activity* sum) {
+  MergeClients(part.clients(), *sum->mutable_clients());
+  MergeClients(part.users(), *sum->mutable_users());
+  sum->set_requests(sum->requests() + part.requests());
+  while (sum->samples_size() < samples) sum->add_samples();
+  for (pb::Activity::Sample& sample : *sum->mutable_samples()) {
+    const uint64_t drawn = random_.Next64() % sum->requests();
+    if (drawn < part.requests())
+      sample = part.samples(static_cast<int>(drawn % part.samples().size()));
+  }
+}
+
 void Activity::Tick(int64_t now_ns) {
   if (now_ns - began_ns_ < kWindowNs) return;
   last_ = std::exchange(current_, {});
   last_.set_elapsed_ms(
       static_cast<uint32_t>((now_ns - std::exchange(began_ns_, now_ns)) / 1'000'000));
-  auto& clients = *last_.mutable_clients();
   for (auto& [address, client] : std::exchange(clients_, {})) {
-    const std::vector<uint32_t>& latencies = client.latencies.counts();
-    client.counts.mutable_latencies()->Assign(latencies.begin(), latencies.end());
     client.counts.set_address(address);
-    clients.Add(std::move(client.counts));
+    *last_.add_clients() = std::move(client).Finish();
   }
-  const int kept = std::min(clients.size(), kMostClients);
-  std::partial_sort(
-      clients.pointer_begin(), clients.pointer_begin() + kept, clients.pointer_end(),
-      [](const auto* a, const auto* b) { return a->metered_bytes() > b->metered_bytes(); });
-  clients.DeleteSubrange(kept, clients.size() - kept);
+  for (auto& [uid, user] : std::exchange(users_, {})) {
+    user.counts.set_uid(uid);
+    *last_.add_users() = std::move(user).Finish();
+  }
+  KeepBusiest(*last_.mutable_clients());
+  KeepBusiest(*last_.mutable_users());
+  const int64_t number = now_ns / kMinuteNs;
+  minutes_.erase(minutes_.begin(), minutes_.lower_bound(number - kWholeMinutes));
+  if (last_.requests() == 0) return;
+  Minute& minute = minutes_[number];
+  minute.metered_bytes += std::exchange(metered_bytes_, 0);
+  Merge(last_, kSamplesOfMinute, &minute.activity);
+  KeepBusiest(*minute.activity.mutable_clients());
+  KeepBusiest(*minute.activity.mutable_users());
+}
+
+// The time does not depend on the flow's age, so that the rates of all flows can be compared.
+pb::Activity Activity::Recent() {
+  pb::Activity recent;
+  for (const auto& [number, minute] : minutes_) Merge(minute.activity, kSamples, &recent);
+  KeepBusiest(*recent.mutable_clients());
+  KeepBusiest(*recent.mutable_users());
+  recent.set_elapsed_ms(
+      static_cast<uint32_t>((kWholeMinutes * kMinuteNs + began_ns_ % kMinuteNs) / 1'000'000));
+  return recent;
+}
+
+uint64_t Activity::RecentBytes() const {
+  uint64_t bytes = metered_bytes_;
+  for (const auto& [number, minute] : minutes_) bytes += minute.metered_bytes;
+  return bytes;
 }
 
 }  // namespace openefs::traffic

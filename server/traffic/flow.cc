@@ -186,12 +186,26 @@ bool Flow::HasUntold() {
   return io_.has_total() || !reads_.empty() || !throttle_.idle();
 }
 
-pb::Activity Flow::LastActivity() {
-  MutexLock lock(mu_);
-  pb::Activity activity = activity_.last();
+pb::Activity Flow::Named(pb::Activity activity) const {
   activity.set_fs_id(fs_id_);
   activity.set_access_point(settings_.access_point);
   return activity;
+}
+
+pb::Activity Flow::LastActivity() {
+  MutexLock lock(mu_);
+  return Named(activity_.last());
+}
+
+pb::Activity Flow::RecentActivity() {
+  MutexLock lock(mu_);
+  return Named(activity_.Recent());
+}
+
+uint64_t Flow::RecentBytes() {
+  MutexLock lock(mu_);
+  activity_.Tick(clock_->MonotonicNs());
+  return activity_.RecentBytes();
 }
 
 }  // namespace openefs::traffic

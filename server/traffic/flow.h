@@ -62,10 +62,14 @@ class Flow : public std::enable_shared_from_this<Flow> {
   std::vector<InodeId> TakeReads();
   bool HasUntold();
   pb::Activity LastActivity();
+  pb::Activity RecentActivity();
+  // As Activity's. They also age in a flow that gets no Tick.
+  uint64_t RecentBytes();
   FileSystemId fs_id() const { return fs_id_; }
 
  private:
   Cost CostOf(const metering::RequestIo& io) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  pb::Activity Named(pb::Activity activity) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void LimitUntilGranted() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Lets those go whose turn has come, and sets a timer for the next.
   void Dispatch(int64_t now_ns) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

@@ -13,17 +13,20 @@ std::shared_ptr<Flow> FlowTable::Join(const FlowSettings& settings) {
 
 std::vector<std::shared_ptr<Flow>> FlowTable::All() {
   MutexLock lock(mu_);
-  std::erase_if(flows_, [](const auto& each) {
-    return each.second.use_count() == 1 && !each.second->HasUntold();
-  });
   std::vector<std::shared_ptr<Flow>> all;
-  for (const auto& [key, flow] : flows_) all.push_back(flow);
+  std::erase_if(flows_, [&](const auto& each) {
+    const std::shared_ptr<Flow>& flow = each.second;
+    if (flow.use_count() == 1 && !flow->HasUntold()) return flow->RecentBytes() == 0;
+    all.push_back(flow);
+    return false;
+  });
   return all;
 }
 
 void FlowTable::Tell(pb::FrontEnd* front_end) {
-  constexpr size_t kMostTold = 16;                // an eighth of kMaxFrontEndBytes
-  std::multimap<uint64_t, pb::Activity> busiest;  // by metered bytes, as `openefs top` ranks them
+  constexpr size_t kMostTold = 16;  // of each list; together half of kMaxFrontEndBytes
+  // By metered bytes, as `openefs top` ranks them.
+  std::multimap<uint64_t, pb::Activity> busiest;
   for (const std::shared_ptr<Flow>& flow : All()) {
     pb::Activity activity = flow->LastActivity();
     uint64_t bytes = 0;
@@ -32,6 +35,15 @@ void FlowTable::Tell(pb::FrontEnd* front_end) {
     if (busiest.size() > kMostTold) busiest.erase(busiest.begin());
   }
   for (auto& [bytes, activity] : busiest) *front_end->add_activity() = std::move(activity);
+
+  std::multimap<uint64_t, Flow*> recently_busiest;
+  MutexLock lock(mu_);
+  for (const auto& [key, flow] : flows_) {
+    if (const uint64_t bytes = flow->RecentBytes()) recently_busiest.emplace(bytes, flow.get());
+    if (recently_busiest.size() > kMostTold) recently_busiest.erase(recently_busiest.begin());
+  }
+  for (const auto& [bytes, flow] : recently_busiest)
+    *front_end->add_recent_activity() = flow->RecentActivity();
 }
 
 }  // namespace openefs::traffic

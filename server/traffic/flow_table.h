@@ -18,7 +18,8 @@ class FlowTable {
 
   Scheduler& scheduler() { return scheduler_; }
   std::shared_ptr<Flow> Join(const FlowSettings& settings);
-  // Also forgets the flows that nobody holds and that have nothing more to tell.
+  // Without those that nobody holds and that have nothing more to report. These are forgotten once
+  // their last minutes are empty.
   std::vector<std::shared_ptr<Flow>> All();
   // Adds the activity of the busiest flows.
   void Tell(pb::FrontEnd* front_end);

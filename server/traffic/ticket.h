@@ -83,10 +83,11 @@ class Ticket {
   // For such a request when it is sent again. True: it runs on the turn that it has waited for.
   bool TryKeptTurn();
 
-  // What the request has done, and on which file.
-  void Settle(const metering::RequestIo& io, InodeId inode) {
+  // What the request has done, on which file, and as whom.
+  void Settle(const metering::RequestIo& io, InodeId inode, uint32_t uid = 0) {
     outcome_.io = io;
     outcome_.inode = inode;
+    outcome_.uid = uid;
   }
 
  private:

@@ -11,7 +11,7 @@
     method !== 'GET' &&
     !headers['x-amz-target'] &&
     !/(^|&)Action=Describe/.test(body) &&
-    !path.endsWith('/recovery-point-files');
+    !/\/(recovery-point-files?|owner-usage)$/.test(path);
 
   const cut = () => Promise.reject(new TypeError('Failed to fetch'));
   const KINDS = {

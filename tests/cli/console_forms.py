@@ -25,6 +25,7 @@ ONCE = (SOURCE,)
 
 FORMS = [
     Form("#/", "Create file system", "Create a file system", {"name": "created"}, on=ONCE),
+    Form("#/backups", "Change the backup schedule", "Change the backup schedule", {"KeepWeekly": "8"}, on=ONCE),
     Form("", "Change mode", "Change the throughput mode", {"mode": "Elastic"}),
     Form("", "Change life cycle", "Change the life cycle", {"IAAfterDays": "After 90 days without access"}),
     Form("", "Create access point", "Create an access point", {"access-point-name": "new"}),

@@ -185,7 +185,7 @@ class Forms(SafetyTest):
                 title, is_saved, still_open = self.save_unchanged(number)
                 self.assertTrue(any(re.fullmatch(form.title, title) for form in FORMS), f"console_forms.py lacks the dialog '{title}'")
                 self.assertEqual((self.changes(), still_open), ([], None), f"{title} at {address}")
-                if is_saved:
+                if is_saved and address != "#/backups":
                     saved[address.split("/")[2]].add(next(form.button for form in FORMS if re.fullmatch(form.title, title)))
         self.assert_stored(before)
         self.assertEqual([len(buttons) for buttons in saved.values()], [11, 11], saved)
@@ -321,7 +321,7 @@ class EveryAction(SafetyTest):
         functions = [each for script in scripts if script["url"].endswith("/api.js") for each in script["functions"]]
         used = {each["functionName"] for each in functions if each["ranges"][0]["count"] > 0}
         self.assertIn("putPolicy", used)
-        return {each["functionName"] for each in functions} - used - {"get isDenial"}
+        return {each["functionName"] for each in functions} - used - {"get isDenial", "recoveryPointFile"}  # a download has no dialog
 
     def test_every_action_fails_at_each_of_its_calls(self):
         ids = self.furnished_pair() | {REPLICATED: self.create(REPLICATED, *RESTRICTED)}

@@ -31,6 +31,7 @@ std::string MainResourceOf(const Call& call, const std::string& action,
                            const boost::json::object& members) {
   if (action == "ListBackupJobs") return "*";  // its vault is only a filter
   if (action == "CreateBackupPlan") return Arn(call, kPlanType, "*");
+  if (action.ends_with("BackupSchedule")) return Arn(call, kPlanType, kAutomaticBackupPlan);
   if (action == "ListTags" || action == "TagResource" || action == "UntagResource")
     return TextIn(members, "ResourceArn");
   if (members.contains("RecoveryPointArn")) return TextIn(members, "RecoveryPointArn");
@@ -127,6 +128,17 @@ void AddBrowsingChecks(const Call& call, const pb::RecoveryPoint& point, AccessC
   checks.push_back(CheckOnFileSystem(call, kMayRestore, point.source().id()));
 }
 
+// Whoever downloads reads every user's files, as root on a client does. The source's policy is
+// about mounts, and may squash or admit everybody there, so it has no say in these two.
+void AddDownloadChecks(const Call& call, const pb::RecoveryPoint& point, AccessChecks& checks) {
+  AddBrowsingChecks(call, point, checks);
+  for (const char* right :
+       {"elasticfilesystem:ClientMount", "elasticfilesystem:ClientRootAccess"}) {
+    checks.push_back(CheckOnFileSystem(call, right, point.source().id()));
+    checks.back().resource_policy.clear();
+  }
+}
+
 absl::Status AddRelatedChecks(const Call& call, const std::string& action, AccessChecks& checks) {
   AddRequestTags(call.input, checks);
   if (action == "CreateBackupSelection") return AddSelectionChecks(call, checks);
@@ -134,12 +146,17 @@ absl::Status AddRelatedChecks(const Call& call, const std::string& action, Acces
     checks.push_back(
         CheckOnFileSystem(call, kMayBackUp, efs::IdOf(call, call.input.Text("ResourceArn"))));
   }
+  if (action == "PutBackupSchedule") {
+    const std::string plan = Arn(call, kPlanType, kAutomaticBackupPlan);
+    AddImplied(CheckOnResource(call, "backup:UpdateBackupPlan", plan), checks);
+  }
   if (!call.input.Has("RecoveryPointArn")) return absl::OkStatus();
   const auto point = FindPoint(call).value_or(pb::RecoveryPoint());
   // There are no vault policies, so a Deny on the vault is how its recovery points are protected.
   AddImplied(CheckOnResource(call, "backup:" + action, Arn(call, kVaultType, point.vault())),
              checks);
   if (action == "ListRecoveryPointFiles") AddBrowsingChecks(call, point, checks);
+  if (action == "DownloadRecoveryPointFile") AddDownloadChecks(call, point, checks);
   return action == "StartRestoreJob" ? AddRestoreChecks(call, point, checks) : absl::OkStatus();
 }
 

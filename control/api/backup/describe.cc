@@ -47,6 +47,21 @@ std::string StatusMessageOf(const pb::RecoveryPoint& point) {
   return point.retained() ? "Kept past its date until a newer backup succeeds." : "";
 }
 
+// Of the source of its newest point. 0: there is none.
+uint64_t LastGoodBackupMs(const Call& call, const pb::RecoveryPoint& newest) {
+  constexpr uint32_t kMostPointsRead = 1'000;
+  if (QualityOf(newest) == PointQuality::kGood) return newest.created_ms();
+  const std::string index = KeyOf(call, backup_keys::kPointsByFileSystem, newest.source().id(), "");
+  std::vector<std::string> keys;
+  for (const metadata::Record& entry : call.records.List(index, "", kMostPointsRead).records)
+    keys.push_back(entry.value);
+  for (const metadata::Record& record : call.records.Look(keys)) {
+    const auto point = call.records.Parse<pb::RecoveryPoint>(record);
+    if (point && QualityOf(*point) == PointQuality::kGood) return point->created_ms();
+  }
+  return 0;
+}
+
 // At the job's average rate so far. 0: not known.
 uint64_t MsLeft(const Call& call, const pb::BackupJob& job) {
   constexpr double kMinFraction = 1e-5;
@@ -212,6 +227,7 @@ json::object DescribeSource(const Call& call, const pb::RecoveryPoint& point) {
                        {"LastBackupVaultArn", Arn(call, kVaultType, point.vault())},
                        {"LastRecoveryPointArn", Arn(call, kPointType, point.id())}};
   AddText(item, "ResourceName", point.source_name());
+  AddTime(item, "LastGoodBackupTime", LastGoodBackupMs(call, point));  // beyond AWS
   return item;
 }
 

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "absl/time/time.h"
+#include "common/restore_directory.h"
 #include "control/api/backup/actions.h"
 #include "control/api/backup/errors.h"
 #include "control/api/backup/resources.h"
@@ -17,7 +18,6 @@
 #include "control/api/protocol/fresh_id.h"
 #include "control/backup/service/record_keys.h"
 #include "control/backup/service/recovery_points.h"
-#include "control/core/records/restore_directory.h"
 #include "control/file_systems/transfer/restore.h"
 
 namespace openefs::control::backup {

@@ -67,6 +67,7 @@ function fromXml(element) {
 
 async function bodyOf(response) {
   if (response.status === 204 || response.headers.get('content-length') === '0') return null;
+  if (response.headers.get('content-type') === 'application/octet-stream') return response.blob();
   if (!isXml(response)) return response.json();
   const xml = new DOMParser().parseFromString(await response.text(), 'text/xml');
   return fromXml(xml.documentElement);
@@ -165,7 +166,8 @@ export class Api {
   cluster = () => this.#ask('GET', `${OWN}/cluster`, {});
   frontEnds = () => this.#ask('GET', `${OWN}/front-ends`, {});
   clients = (id) => this.#ask('GET', `${OWN}/clients`, id ? { FileSystemId: id } : {});
-  activity = (id) => this.#ask('GET', `${OWN}/activity`, { FileSystemId: id });
+  activity = (id, ofMinutes) => this.#ask('GET', `${OWN}/activity`, { FileSystemId: id, LastMinutes: ofMinutes });
+  ownerUsage = (id, members) => this.#ask('POST', `${OWN}/file-systems/${id}/owner-usage`, {}, members, SEARCH);
   access = (id) => this.#ask('GET', `${OWN}/file-systems/${id}/access`, {});
   putAccess = (id, presets) => this.#change('PUT', `${OWN}/file-systems/${id}/access`, presets);
   putSourcePorts = (id, ports) =>
@@ -293,6 +295,10 @@ export class Api {
     this.#backupList(`/resources/${encode(arn)}/recovery-points`, 'RecoveryPoints');
   recoveryPointFiles = (members) =>
     this.#ask('POST', `${OWN}/recovery-point-files`, {}, members, { ...BACKUP, ...SEARCH });
+  recoveryPointFile = (members) =>
+    this.#ask('POST', `${OWN}/recovery-point-file`, {}, members, { ...BACKUP, ...SEARCH });
+  backupSchedule = () => this.#ask('GET', `${OWN}/backup-schedule`, {}, '', BACKUP);
+  putBackupSchedule = (members) => this.#change('PUT', `${OWN}/backup-schedule`, members, BACKUP);
   // The newest of the account.
   backupJobs = async () => (await this.#ask('GET', '/backup-jobs', {}, '', BACKUP)).BackupJobs;
   restoreJobs = async () => (await this.#ask('GET', '/restore-jobs', {}, '', BACKUP)).RestoreJobs;

@@ -1,4 +1,5 @@
 // The files of a recovery point: one directory, or a search below it.
+import { DownloadButton } from './download.js';
 import { bytes, dateAndTime } from './format.js';
 import { Problem, Section, State, Table } from './parts.js';
 import { html, useEffect, useState } from './vendor/preact.js';
@@ -68,7 +69,10 @@ function Listing({ api, query, link, actionsOf }) {
   };
   const actions = (file) => {
     const path = decodePath(file.EncodedPath);
-    return path ? actionsOf(path) : html`<span class="note">Not UTF-8: restore a parent</span>`;
+    return html`
+      ${file.Type === 'REGULAR' && html`<${DownloadButton} api=${api} arn=${query.RecoveryPointArn} file=${file} />`}
+      ${path ? actionsOf(path) : html`<span class="note">Not UTF-8: restore a parent</span>`}
+    `;
   };
   const unfinished = busy || error || marker;
   const label = error ? 'Try again' : query.Pattern ? 'Search further' : 'Show more';

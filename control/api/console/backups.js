@@ -1,5 +1,6 @@
 // Recovery points and the jobs that create and restore them. They outlive their file system.
 import { BackupFiles } from './backup_files.js';
+import { BackupSchedule } from './backup_schedule.js';
 import { bytes, dateAndTime, progress } from './format.js';
 import { paceOfList, useLive } from './live.js';
 import { LostFiles } from './lost_files.js';
@@ -172,9 +173,10 @@ function DailyBackups({ api, id }) {
   return html`<div class="facts">
     Daily backups are ${on ? 'on' : 'off'}.
     <${ConfirmButton} about="daily backups" dangerous=${on} ...${{ label, submit }}>
-      <p>Each daily backup is kept for 35 days.</p>
+      <p>${on ? 'Existing backups stay until they expire.' : 'They follow the schedule of all file systems.'}</p>
     <//>
-  </div>`;
+  </div>
+  ${on && html`<${BackupSchedule} api=${api} />`}`;
 }
 
 /** A tab of a file system. */
@@ -256,10 +258,11 @@ function ProtectedFileSystems({ api }) {
   `;
   const columns = [
     ['File system', link],
-    ['Last backup', (resource) => dateAndTime(resource.LastBackupTime)],
+    ['Last good backup', ({ LastGoodBackupTime: time }) => (time ? dateAndTime(time) : html`<${State} tone="bad">none<//>`)],
   ];
   return html`
     <h1 tabindex="-1">Backups</h1>
+    <${BackupSchedule} api=${api} />
     <${Problem} error=${error} />
     <${Table}
       columns=${columns}

@@ -9,6 +9,7 @@ import { History } from './history.js';
 import { useLive } from './live.js';
 import { Locks } from './locks.js';
 import { MountTargets } from './mount_targets.js';
+import { Owners } from './owners.js';
 import { Checkbox, Copyable, DialogButton, Field, FormDialog, LifeCycle, Problem, State } from './parts.js';
 import { Policy } from './policy.js';
 import { Quotas } from './quotas.js';
@@ -154,6 +155,7 @@ const TABS = [
   { path: 'backups', label: 'Backups', page: Backups },
   { path: 'replication', label: 'Replication', page: Replication },
   { path: 'quotas', label: 'Quotas', page: Quotas },
+  { path: 'owners', label: 'Owners', page: Owners },
   { path: 'locks', label: 'Locks', page: Locks },
   { path: 'file-audit', label: 'File audit', page: FileAudit },
   { path: 'policy', label: 'Policy', page: Policy },

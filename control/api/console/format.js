@@ -48,6 +48,11 @@ export function dateAndTime(seconds) {
   return new Date(seconds * 1000).toLocaleString('en', { dateStyle: 'medium', timeStyle: 'short' });
 }
 
+/** Of an item with a Uid or Gid: "1001 (ann)". */
+export function owner({ Uid: uid, Gid: gid, OwnerName: name }) {
+  return `${uid ?? gid}${name ? ` (${name})` : ''}`;
+}
+
 /** Of a running job: "40%, 3 min left". */
 export function progress({ PercentDone: percent, SecondsLeft: seconds }) {
   return `${Math.floor(percent)}%${seconds ? `, ${duration(seconds)} left` : ''}`;

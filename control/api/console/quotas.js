@@ -1,5 +1,5 @@
 // A file system's default quotas, and its quotas: the fullest, or all a page at a time.
-import { bytes, count } from './format.js';
+import { bytes, count, owner } from './format.js';
 import { useLive } from './live.js';
 import {
   ConfirmButton,
@@ -39,10 +39,10 @@ function subjectOf(quota) {
 }
 
 function nameOf(quota) {
-  const { Type: type, Directory: directory, Uid: uid, Gid: gid } = quota;
+  const { Type: type, Directory: directory } = quota;
   if (isDefault(quota)) return `each ${quota.ByOwner ? 'owner' : 'directory'} in ${directory}`;
-  if (type === 'USER') return `user ${uid}`;
-  return type === 'GROUP' ? `group ${gid}` : (directory ?? 'the file system');
+  if (type === 'USER') return `user ${owner(quota)}`;
+  return type === 'GROUP' ? `group ${owner(quota)}` : (directory ?? 'the file system');
 }
 
 function usage(used, limit, show) {

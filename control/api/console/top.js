@@ -1,8 +1,8 @@
-// The busiest clients and directories of a file system in the last seconds.
-import { count, milliseconds, rate } from './format.js';
+// The busiest clients, users and directories of a file system in the last minutes or seconds.
+import { count, milliseconds, owner, rate } from './format.js';
 import { useLive } from './live.js';
 import { NumberTable, Problem } from './parts.js';
-import { html } from './vendor/preact.js';
+import { html, useState } from './vendor/preact.js';
 
 const EVERY_MS = 2000;
 const ROWS = 10;
@@ -11,11 +11,10 @@ const clientOf = ({ IpAddress: address, AccessPointId: point }) =>
   html`<span class="mono">${address}</span>${point && html`<span class="id">${point}</span>`}`;
 
 const LOAD = [
-  ['Requests', (one) => `${count(one.RequestsPerSecond)}/s`],
+  ['Requests', (one) => `${one.RequestsPerSecond > 0 ? count(one.RequestsPerSecond) : '< 1'}/s`],
   ['Metered', (one) => rate(one.MeteredBytesPerSecond)],
 ];
-const CLIENTS = [
-  ['Client', clientOf],
+const REQUESTS = [
   ...LOAD,
   ['Read', (one) => rate(one.ReadBytesPerSecond)],
   ['Written', (one) => rate(one.WrittenBytesPerSecond)],
@@ -23,6 +22,8 @@ const CLIENTS = [
   ['p99', (one) => milliseconds(one.P99Microseconds / 1000)],
   ['Waited', (one) => milliseconds(one.WaitedMicroseconds / 1000)],
 ];
+const CLIENTS = [['Client', clientOf], ...REQUESTS];
+const USERS = [['User', owner], ...REQUESTS];
 const DIRECTORIES = [
   ['Directory', (one) => (one.Path ? html`<span class="mono">${one.Path}</span>` : 'not known')],
   ...LOAD,
@@ -32,17 +33,24 @@ const table = (columns, rows = []) =>
   rows.length > 0 && html`<${NumberTable} columns=${columns} rows=${rows.slice(0, ROWS)} />`;
 
 export function Top({ api, id }) {
+  const [period, setPeriod] = useState('minutes');
   const { data, error } = useLive(
-    () => api.activity(id),
+    () => api.activity(id, period === 'minutes'),
     () => EVERY_MS,
-    [api, id],
+    [api, id, period],
   );
   return html`
     <section aria-labelledby="top">
-      <h2 id="top">Top clients and directories</h2>
+      <header class="title">
+        <h2 id="top">Top clients, users and directories</h2>
+        <select id="period" aria-label="Period" value=${period} onChange=${(event) => setPeriod(event.target.value)}>
+          <option value="minutes">Last five minutes</option>
+          <option value="seconds">Last seconds</option>
+        </select>
+      </header>
       <${Problem} error=${error} />
-      ${data?.Clients.length === 0 && html`<p class="note">No requests in the last seconds.</p>`}
-      ${table(CLIENTS, data?.Clients)} ${table(DIRECTORIES, data?.Directories)}
+      ${data?.Clients.length === 0 && html`<p class="note">No requests in the last ${period}.</p>`}
+      ${table(CLIENTS, data?.Clients)} ${table(USERS, data?.Users)} ${table(DIRECTORIES, data?.Directories)}
     </section>
   `;
 }

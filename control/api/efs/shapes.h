@@ -103,6 +103,8 @@ inline constexpr Shape kShapes[] = {
     Text("QuotaId", 1, 64),
     Flag("ByOwner"),
     Flag("Fullest"),
+    Flag("LastMinutes"),
+    Bytes("Position", 1, 750'000),
     List("Gids", "Gid", 0, kMaxUserGroups),
     Structure("User", "Uid! Gids!"),
     List("Users", "User", 0, kMaxUsersPerUpdate),

@@ -31,6 +31,8 @@ constexpr char kDefaultQuotaLimits[] =
 constexpr char kUserGroupsSwitch[] = "FileSystemId! Enabled!";
 constexpr char kUserGroupsPage[] = "Uid MaxResults NextToken";
 constexpr char kUserGroupsUpdate[] = "Users! EndsUpload";
+constexpr char kActivityPeriod[] = "FileSystemId LastMinutes";
+constexpr char kOwnerUsageStep[] = "FileSystemId! Directory Position";
 constexpr char kLockPage[] = "FileSystemId! FilePath ClientId MaxResults NextToken";
 constexpr char kNfsClientPage[] = "FileSystemId! MaxResults NextToken";
 constexpr char kOneNfsClient[] = "FileSystemId! ClientId!";
@@ -124,8 +126,8 @@ const std::vector<ApiAction>& OpenefsActions() {
   static const auto* actions = new std::vector<ApiAction>(WithSnapshotActions({
       Action<api::DescribeAccess, kOneFileSystem>("DescribeAccess", "GET", kAccessUri),
       Action<api::PutAccess, kPresets>("PutAccess", "PUT", kAccessUri),
-      Action<api::DescribeActivity, kAnyFileSystem>("DescribeActivity", "GET",
-                                                    "/openefs/2026-12-01/activity"),
+      Action<api::DescribeActivity, kActivityPeriod>("DescribeActivity", "GET",
+                                                     "/openefs/2026-12-01/activity"),
       Action<api::DescribeClients, kAnyFileSystem>("DescribeClients", "GET",
                                                    "/openefs/2026-12-01/clients"),
       Action<api::DescribeCluster>("DescribeCluster", "GET", "/openefs/2026-12-01/cluster"),
@@ -142,6 +144,9 @@ const std::vector<ApiAction>& OpenefsActions() {
           "DescribeMeter", "GET", "/openefs/2026-12-01/file-systems/{FileSystemId}/meter"),
       Action<api::DescribeSecurityGroupMembers, kOneSecurityGroup>("DescribeSecurityGroupMembers",
                                                                    "GET", kGroupMembersUri),
+      Action<api::DescribeOwnerUsage, kOwnerUsageStep>(
+          "DescribeOwnerUsage", "POST",
+          "/openefs/2026-12-01/file-systems/{FileSystemId}/owner-usage"),
       Action<api::DescribeQuotas, kQuotaPage>("DescribeQuotas", "GET", kQuotasUri),
       Action<api::DeleteQuota, kOneQuota>("DeleteQuota", "DELETE", kQuotasUri),
       Action<api::PutDeletionProtection, kDeletionProtection>(

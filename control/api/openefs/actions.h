@@ -20,6 +20,7 @@ ApiResult DescribeFrontEnds(const efs::Call& call);
 ApiResult DescribeLocks(const efs::Call& call);
 ApiResult DescribeMeter(const efs::Call& call);
 ApiResult DescribeNfsClients(const efs::Call& call);
+ApiResult DescribeOwnerUsage(const efs::Call& call);
 ApiResult DescribeQuotas(const efs::Call& call);
 ApiResult DescribeSecurityGroupMembers(const efs::Call& call);
 ApiResult DescribeUserGroups(const efs::Call& call);

@@ -2,7 +2,6 @@
 
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/home_directories.h"
-#include "control/api/openefs/quotas.h"
 #include "control/file_systems/quotas/default_quota_rules.h"
 
 namespace openefs::control::api {
@@ -17,7 +16,7 @@ ApiResult DeleteDefaultQuota(const efs::Call& call) {
   const auto rule = std::ranges::find(rules, path, &DefaultQuotaRule::path);
   if (rule != rules.end()) {
     rules.erase(rule);
-    WakeQuotaJob(call, file_system);
+    StoreDefaultQuotas(call, file_system);
   } else if (!call.records.again()) {
     return ApiError{404, "QuotaNotFound", "There is no default quota for '" + path + "'.", {}};
   }

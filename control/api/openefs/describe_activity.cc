@@ -9,6 +9,7 @@
 #include "control/api/efs/resources.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/front_ends.h"
+#include "control/api/openefs/owners.h"
 #include "control/core/records/system_client.h"
 #include "control/core/resources/metadata_error.h"
 #include "control/file_systems/metering/top_activity.h"
@@ -24,10 +25,11 @@ constexpr size_t kMaxActiveFileSystems = 1'000;
 
 using Ids = std::map<FileSystemId, std::string>;
 
-std::vector<pb::Activity> ActivitiesOf(const pb::FrontEndsResult& known) {
+std::vector<pb::Activity> ActivitiesOf(const pb::FrontEndsResult& known, bool of_minutes) {
   std::vector<pb::Activity> all;
   for (const pb::FrontEnd& front_end : known.front_ends()) {
-    all.insert(all.end(), front_end.activity().begin(), front_end.activity().end());
+    const auto& told = of_minutes ? front_end.recent_activity() : front_end.activity();
+    all.insert(all.end(), told.begin(), told.end());
   }
   return all;
 }
@@ -68,18 +70,23 @@ json::object DescribeLoad(const TopRow& row, const Ids& ids) {
           {"MeteredBytesPerSecond", std::lround(row.metered_bytes)}};
 }
 
-json::object DescribeClient(const TopRow& row, const Ids& ids) {
+json::object DescribeRequests(const TopRow& row, const Ids& ids) {
   const auto mean = [&](double us) {
     return row.requests > 0 ? std::lround(us / row.requests) : 0;
   };
   json::object client = DescribeLoad(row, ids);
-  client["IpAddress"] = row.name;
-  if (!row.access_point.empty()) client["AccessPointId"] = row.access_point;
   client["ReadBytesPerSecond"] = std::lround(row.read_bytes);
   client["WrittenBytesPerSecond"] = std::lround(row.written_bytes);
   client["RequestMicroseconds"] = mean(row.request_us);
   client["P99Microseconds"] = row.latencies.PercentileNs(0.99) / 1'000;
   client["WaitedMicroseconds"] = mean(row.waited_us);
+  return client;
+}
+
+json::object DescribeClient(const TopRow& row, const Ids& ids) {
+  json::object client = DescribeRequests(row, ids);
+  client["IpAddress"] = row.name;
+  if (!row.access_point.empty()) client["AccessPointId"] = row.access_point;
   return client;
 }
 
@@ -94,21 +101,27 @@ json::object DescribeDirectory(const TopRow& row, const Ids& ids) {
 json::object Describe(const efs::Call& call, const std::vector<pb::Activity>& own, const Ids& ids) {
   json::array clients;
   for (const TopRow& row : TopClients(own)) clients.push_back(DescribeClient(row, ids));
+  json::array users;
+  OwnerMembers owners(call);
+  for (const TopRow& row : TopUsers(own))
+    owners.AddUser(row.uid, users.emplace_back(DescribeRequests(row, ids)).as_object());
   json::array directories;
   for (const TopRow& row : TopDirectories(call.services.metadata, own)) {
     directories.push_back(DescribeDirectory(row, ids));
   }
-  return {{"Clients", std::move(clients)}, {"Directories", std::move(directories)}};
+  return {{"Clients", std::move(clients)},
+          {"Users", std::move(users)},
+          {"Directories", std::move(directories)}};
 }
 
 }  // namespace
 
-// The busiest clients and directories of the caller's file systems, or of one of them. Front-ends
-// begin to tell some seconds after the first request.
+// The busiest clients, users and directories of the caller's file systems, or of one of them.
+// Front-ends begin to tell some seconds after the first request.
 ApiResult DescribeActivity(const efs::Call& call) {
   const auto known = ListFrontEnds(call.services);
   if (!known.ok()) return ErrorOf(known.status());
-  std::vector<pb::Activity> activities = ActivitiesOf(*known);
+  std::vector<pb::Activity> activities = ActivitiesOf(*known, call.input.Flag("LastMinutes"));
   const auto keys = KeysOfWanted(call, activities);
   if (!keys.ok()) return ErrorOf(keys.status());
   const Ids ids = FindOwn(call, *keys);

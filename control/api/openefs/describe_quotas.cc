@@ -22,16 +22,6 @@ ApiResult DescribeNamedQuota(const efs::Call& call, const pb::EfsFileSystem& fil
   return efs::Reply(200, std::move(body));
 }
 
-// The larger of the shares of its two limits that a quota uses.
-double FullnessOf(const metadata::QuotaSummary& quota) {
-  const auto share = [](int64_t used, int64_t limit) {
-    return limit == 0 ? 0 : static_cast<double>(used) / static_cast<double>(limit);
-  };
-  const pb::QuotaAmount& limit = quota.record.limit();
-  return std::max(share(quota.used.bytes(), limit.bytes()),
-                  share(quota.used.files(), limit.files()));
-}
-
 }  // namespace
 
 ApiResult DescribeQuotas(const efs::Call& call) {
@@ -54,7 +44,9 @@ ApiResult DescribeQuotas(const efs::Call& call) {
   boost::json::object body;
   if (fullest) {
     body["NumberOfQuotas"] = page->quotas.size();
-    std::ranges::stable_sort(page->quotas, std::greater(), FullnessOf);
+    std::ranges::stable_sort(page->quotas, std::greater(), [](const auto& quota) {
+      return FullnessOf(quota.used, quota.record.limit());
+    });
     if (page->quotas.size() > limit) page->quotas.resize(limit);
   } else if (page->quotas.size() > limit) {
     page->quotas.pop_back();

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
 #include "control/api/openefs/actions.h"
+#include "control/api/openefs/owners.h"
 #include "proto/home_directories.pb.h"
 #include "proto/home_directory_keys.h"
 
@@ -32,13 +33,16 @@ ApiResult DescribeUserGroups(const efs::Call& call) {
       prefix, input.Has("NextToken") ? home_directory_keys::UserGroups(account, uid) : "",
       static_cast<uint32_t>(std::min(wanted, kGroupUsersPerPage)));
   boost::json::array users;
+  OwnerMembers owners(call);
   for (const metadata::Record& record : page.records) {
     pb::UserGroups user;
     // A damaged record grants nothing, and an upload replaces it.
     if (!user.ParseFromString(record.value)) user.Clear();
     if (!absl::SimpleAtoi(record.key.substr(all.size()), &uid)) continue;
-    users.push_back(
-        {{"Uid", uid}, {"Gids", boost::json::array(user.gids().begin(), user.gids().end())}});
+    boost::json::object item;
+    owners.AddUser(uid, item);
+    item["Gids"] = boost::json::array(user.gids().begin(), user.gids().end());
+    users.push_back(std::move(item));
   }
   const auto table =
       call.records.Find<pb::UserGroupTable>(home_directory_keys::UserGroupTable(account))

@@ -3,6 +3,8 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
+#include "control/api/openefs/quotas.h"
+#include "control/file_systems/quotas/default_quota_rules.h"
 
 namespace openefs::control::api {
 
@@ -16,6 +18,15 @@ std::variant<pb::EfsFileSystem, ApiError> FindFileSystemForHomes(const efs::Call
   if (file_system->replication_destination())
     return efs::BadRequest(absl::StrCat("A replica follows its source in ", subject, "."));
   return *file_system;
+}
+
+void StoreDefaultQuotas(const efs::Call& call, const pb::EfsFileSystem& file_system) {
+  WakeQuotaJob(call, file_system);
+  call.records.AfterCommit([client = &call.services.metadata, file_system] {
+    const auto defaults = ResolveDefaultQuotas(*client, file_system);
+    if (!defaults.ok()) return;  // the job tries again, as after the next error
+    metadata::QuotaAdmin(client, file_system.fs_id()).PutDefaults(*defaults).IgnoreError();
+  });
 }
 
 boost::json::object DescribeDefaultQuota(const pb::DefaultQuotas::Rule& rule) {

@@ -14,6 +14,9 @@ namespace openefs::control::api {
 std::variant<pb::EfsFileSystem, ApiError> FindFileSystemForHomes(const efs::Call& call,
                                                                  const char* subject);
 
+// Stores the file system. New directories follow its defaults once the action has answered.
+void StoreDefaultQuotas(const efs::Call& call, const pb::EfsFileSystem& file_system);
+
 boost::json::object DescribeDefaultQuota(const pb::DefaultQuotas::Rule& rule);
 
 }  // namespace openefs::control::api

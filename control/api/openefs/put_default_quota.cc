@@ -55,7 +55,7 @@ ApiResult PutDefaultQuota(const efs::Call& call) {
   if (call.input.Has("MaxFiles")) rule.set_max_files(call.input.Number("MaxFiles"));
   if (call.input.Has("ByOwner")) rule.set_by_owner(call.input.Flag("ByOwner"));
   if (auto error = RefuseLimit(LimitOfRule(rule), /*may_be_none=*/false)) return *error;
-  WakeQuotaJob(call, file_system);
+  StoreDefaultQuotas(call, file_system);
   return efs::Reply(200, DescribeDefaultQuota(rule));
 }
 

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
+#include "control/api/openefs/owners.h"
 #include "control/core/records/counter_mark.h"
 #include "control/core/resources/metadata_error.h"
 #include "control/file_systems/quotas/default_quota_rules.h"
@@ -120,6 +121,7 @@ boost::json::array DescribeQuotaList(const efs::Call& call, const pb::EfsFileSys
                                      const std::vector<metadata::QuotaSummary>& quotas) {
   const auto paths = FindPathsOfQuotas(call.services.metadata, file_system.fs_id(), quotas);
   boost::json::array list;
+  OwnerMembers owners(call);
   for (const metadata::QuotaSummary& quota : quotas) {
     boost::json::object item = {{"FileSystemId", file_system.id()},
                                 {"QuotaId", QuotaIdText(quota.id)},
@@ -128,8 +130,9 @@ boost::json::array DescribeQuotaList(const efs::Call& call, const pb::EfsFileSys
                                 {"UsedBytes", quota.used.bytes()},
                                 {"UsedFiles", quota.used.files()}};
     if (quota.IsDirectory()) item["Directory"] = paths.at(quota.id.number());
-    if (quota.id.kind() == pb::QuotaId::USER) item["Uid"] = quota.id.number();
-    if (quota.id.kind() == pb::QuotaId::GROUP) item["Gid"] = quota.id.number();
+    const auto owner = static_cast<uint32_t>(quota.id.number());
+    if (quota.id.kind() == pb::QuotaId::USER) owners.AddUser(owner, item);
+    if (quota.id.kind() == pb::QuotaId::GROUP) owners.AddGroup(owner, item);
     if (const int64_t bytes = quota.record.limit().bytes()) item["MaxBytes"] = bytes;
     if (const int64_t files = quota.record.limit().files()) item["MaxFiles"] = files;
     const std::string resource = TaggedResourceOf(file_system.id(), quota.record);

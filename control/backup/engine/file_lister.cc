@@ -7,22 +7,16 @@
 #include "absl/strings/str_split.h"
 #include "common/assign_or_return.h"
 #include "common/text.h"
+#include "control/core/records/look_up_path.h"
 
 namespace openefs::control {
 
 absl::Status FileLister::Start(const std::string& marker) {
   if (query_.pattern.find('/') != std::string::npos)
     return absl::InvalidArgumentError("a pattern matches file names, so it cannot contain a slash");
-  OPENEFS_ASSIGN_OR_RETURN(BackedUpFile file, files_.Root());
-  std::vector<std::string> names = absl::StrSplit(query_.path, '/', absl::SkipEmpty());
-  std::erase(names, ".");
-  for (const std::string& name : names) {
-    path_ += "/" + name;
-    OPENEFS_ASSIGN_OR_RETURN(const auto entry, files_.Lookup(file, name));
-    if (!entry.has_value())
-      return absl::NotFoundError("the recovery point has no path " + EscapeUnprintable(path_));
-    OPENEFS_ASSIGN_OR_RETURN(file, files_.Child(file, *entry));
-  }
+  OPENEFS_ASSIGN_OR_RETURN(BackedUpFile file, files_.Find(query_.path));
+  const std::vector<std::string> names = SplitPathIntoNames(query_.path);
+  for (const std::string& name : names) path_ += "/" + name;
   if (!file.is_directory()) {
     if (Matches(names.back())) only_file_ = ListedFile{path_, file.record};
     return absl::OkStatus();

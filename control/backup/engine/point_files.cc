@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "common/assign_or_return.h"
 #include "common/limits.h"
 #include "common/return_if_error.h"
 #include "control/backup/engine/point_rows.h"
+#include "control/core/records/look_up_path.h"
 
 namespace openefs::control {
 namespace {
@@ -88,6 +90,12 @@ absl::StatusOr<PointFiles::OptionalDirent> PointFiles::NextEntry(const BackedUpF
 
 absl::StatusOr<std::optional<BackedUpExtent>> PointFiles::NextExtent(const BackedUpFile& file,
                                                                      uint64_t offset) {
+  return ExtentBehind(file, offset, offset);
+}
+
+absl::StatusOr<std::optional<BackedUpExtent>> PointFiles::ExtentBehind(const BackedUpFile& file,
+                                                                       uint64_t offset,
+                                                                       uint64_t previous_end) {
   const uint64_t size = file.record.size();
   if (file.record.type() != pb::REGULAR || offset >= size) return std::nullopt;
   const std::string prefix = RowPrefix(metadata::ChangeTag::kExtent, file.inode);
@@ -98,7 +106,7 @@ absl::StatusOr<std::optional<BackedUpExtent>> PointFiles::NextExtent(const Backe
   pb::ExtentRecord record;
   if (!record.ParseFromString((*row)->value()) ||
       (record.lost() ? 0 : record.length()) != (*row)->data_bytes() || record.length() == 0 ||
-      record.length() > kMaxIoBytes || end < offset + record.length()) {
+      record.length() > kMaxIoBytes || end < previous_end + record.length()) {
     return InvalidRow("extent", file.inode);
   }
   const uint64_t begin = end - record.length();
@@ -113,6 +121,47 @@ absl::StatusOr<std::string> ContentsOfExtent(const BackedUpExtent& extent, Chunk
   if (extent.lost) return absl::DataLossError("the file was unreadable when it was backed up");
   if (data.ok()) data->resize(extent.end - extent.offset);
   return data;
+}
+
+absl::StatusOr<std::string> PointFiles::Read(const BackedUpFile& file, uint64_t offset,
+                                             uint64_t length) {
+  if (file.record.type() != pb::REGULAR)
+    return absl::InvalidArgumentError("only a regular file has contents");
+  const uint64_t end = std::max(offset, std::min(offset + length, file.record.size()));
+  std::vector<BackedUpExtent> extents;
+  std::vector<pb::TreeEntry> entries;
+  for (uint64_t previous_end = 0; std::max(offset, previous_end) < end;) {
+    OPENEFS_ASSIGN_OR_RETURN(const auto extent,
+                             ExtentBehind(file, std::max(offset, previous_end), previous_end));
+    if (!extent.has_value() || extent->offset >= end) break;
+    previous_end = extent->end;
+    if (extent->dead) continue;
+    if (extent->lost) return ContentsOfExtent(*extent, "");
+    entries.push_back(extent->entry);
+    extents.push_back(*extent);
+  }
+  OPENEFS_ASSIGN_OR_RETURN(std::vector<ChunkData> chunks, packs().ReadData(entries));
+  std::string bytes(end - offset, '\0');
+  for (size_t i = 0; i < extents.size(); ++i) {
+    OPENEFS_ASSIGN_OR_RETURN(const std::string data,
+                             ContentsOfExtent(extents[i], std::move(chunks[i])));
+    const uint64_t from = std::max(offset, extents[i].offset);
+    data.copy(bytes.data() + (from - offset), end - from, from - extents[i].offset);
+  }
+  return bytes;
+}
+
+absl::StatusOr<BackedUpFile> PointFiles::Find(const std::string& path) {
+  OPENEFS_ASSIGN_OR_RETURN(BackedUpFile file, Root());
+  std::string reached;
+  for (const std::string& name : SplitPathIntoNames(path)) {
+    reached += "/" + name;
+    OPENEFS_ASSIGN_OR_RETURN(const auto entry, Lookup(file, name));
+    if (!entry.has_value())
+      return absl::NotFoundError("the recovery point has no path " + EscapeUnprintable(reached));
+    OPENEFS_ASSIGN_OR_RETURN(file, Child(file, *entry));
+  }
+  return file;
 }
 
 absl::StatusOr<BackedUpFile> PointFiles::Load(InodeId inode) {

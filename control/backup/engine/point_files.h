@@ -45,6 +45,9 @@ class PointFiles {
   // A directory is reachable through one entry only, so a walk cannot loop.
   absl::StatusOr<BackedUpFile> Child(const BackedUpFile& directory, const pb::DirentRecord& entry);
 
+  // NOT_FOUND: there is no such path. Links are not followed.
+  absl::StatusOr<BackedUpFile> Find(const std::string& path);
+
   // The entries have valid file names.
   absl::StatusOr<OptionalDirent> Lookup(const BackedUpFile& directory, const std::string& name);
   absl::StatusOr<OptionalDirent> NextEntry(const BackedUpFile& directory, uint64_t after_cookie);
@@ -53,10 +56,17 @@ class PointFiles {
   absl::StatusOr<std::optional<BackedUpExtent>> NextExtent(const BackedUpFile& file,
                                                            uint64_t offset);
 
+  // Fewer bytes only at the end of the file. INVALID_ARGUMENT: it is not a regular file.
+  absl::StatusOr<std::string> Read(const BackedUpFile& file, uint64_t offset, uint64_t length);
+
   PackReader& packs() { return tree_.packs(); }
 
  private:
   absl::StatusOr<pb::InodeRecord> LoadRecord(InodeId inode);
+  // The first that ends behind `offset`. It must begin at or behind `previous_end`.
+  absl::StatusOr<std::optional<BackedUpExtent>> ExtentBehind(const BackedUpFile& file,
+                                                             uint64_t offset,
+                                                             uint64_t previous_end);
   absl::Status LoadXattrs(BackedUpFile& file);
   // The first row with this prefix and at least this suffix, or null.
   absl::StatusOr<const pb::TreeEntry*> SeekIn(const std::string& prefix, const std::string& suffix);

@@ -14,10 +14,17 @@
 namespace openefs::control {
 namespace {
 
+absl::Status TryWriteAndDelete(ObjectStore& objects) {
+  OPENEFS_RETURN_IF_ERROR(objects.Put("probe", "probe"));
+  return objects.Delete("probe");
+}
+
 absl::Status InitializeStore(const std::string& cluster_id, const StoreAccess& access,
                              const std::string& recovery_key_file) {
   const auto store = ConnectToStore(access, std::make_shared<StopSignal>());
   if (!store.ok()) return store.status();
+  // A store that refuses must not leave a key that unlocks nothing.
+  if (!access.location.url().starts_with('/')) OPENEFS_RETURN_IF_ERROR(TryWriteAndDelete(**store));
   const absl::Status created = CreateRecoveryKey(recovery_key_file);
   if (!created.ok() && !absl::IsAlreadyExists(created)) return created;
   const absl::StatusOr<SealingKey> recovery_key = ReadRecoveryKey(recovery_key_file);
@@ -31,8 +38,7 @@ absl::Status ProbeStore(const UnlockedStore& store) {
   ObjectStore& objects = store.repository.store();
   OPENEFS_RETURN_IF_ERROR(WriteRepositoryConfig(objects, store.config));
   OPENEFS_RETURN_IF_ERROR(store.repository.ListPoints().status());
-  OPENEFS_RETURN_IF_ERROR(objects.Put("probe", "probe"));
-  return objects.Delete("probe");
+  return TryWriteAndDelete(objects);
 }
 
 // Makes what answers at the location the right store. Returns the mark for the record. Empty: it is

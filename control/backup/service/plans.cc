@@ -64,10 +64,7 @@ bool SelectsFileSystem(const pb::BackupSelection& selection, const std::string& 
          std::ranges::none_of(selection.not_resources(), names);
 }
 
-void EnsureAutomaticBackupPlan(Draft& draft, const std::string& account, uint64_t now_ms) {
-  const std::string key = backup_keys::Key(backup_keys::kPlans, account, kAutomaticBackupPlan);
-  if (draft.Find<pb::BackupPlan>(key)) return;
-  StoreBackupVault(draft, FindOrMakeBackupVault(draft, account, kAutomaticBackupVault, now_ms));
+pb::BackupPlan NewAutomaticBackupPlan(const std::string& account, uint64_t now_ms) {
   pb::BackupPlan plan;
   plan.set_account(account);
   plan.set_id(kAutomaticBackupPlan);
@@ -82,7 +79,14 @@ void EnsureAutomaticBackupPlan(Draft& draft, const std::string& account, uint64_
   *rule.mutable_options() = DefaultBackupOptions(kAutomaticBackupVault);
   rule.mutable_options()->mutable_lifecycle()->set_delete_after_days(kAutomaticRetentionDays);
   OPENEFS_CHECK(ScheduleBackupRule(now_ms, rule).ok());
-  draft.Put(key, plan);
+  return plan;
+}
+
+void EnsureAutomaticBackupPlan(Draft& draft, const std::string& account, uint64_t now_ms) {
+  const std::string key = backup_keys::Key(backup_keys::kPlans, account, kAutomaticBackupPlan);
+  if (draft.Find<pb::BackupPlan>(key)) return;
+  StoreBackupVault(draft, FindOrMakeBackupVault(draft, account, kAutomaticBackupVault, now_ms));
+  draft.Put(key, NewAutomaticBackupPlan(account, now_ms));
 }
 
 }  // namespace openefs::control

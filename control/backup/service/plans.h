@@ -22,6 +22,7 @@ absl::Status ScheduleBackupRule(uint64_t now_ms, pb::BackupRule& rule);
 bool SelectsFileSystem(const pb::BackupSelection& selection, const std::string& region,
                        const pb::EfsFileSystem& file_system);
 
+pb::BackupPlan NewAutomaticBackupPlan(const std::string& account, uint64_t now_ms);
 // Creates the account's automatic plan and vault unless they exist.
 void EnsureAutomaticBackupPlan(Draft& draft, const std::string& account, uint64_t now_ms);
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/return_if_error.h"
+#include "control/backup/service/automatic_schedule.h"
 #include "control/backup/service/job_records.h"
 #include "control/backup/service/jobs.h"
 #include "control/backup/service/plans.h"
@@ -25,6 +26,7 @@ class DueBackupRule {
       : records_(records), plan_(plan), rule_(rule), now_ms_(now_ms) {}
 
   absl::Status Run() {
+    if (IsCoveredByOtherRule(plan_, rule_)) return Reschedule();
     const auto network = ReadNetwork(records_);
     if (!network.ok()) return network.status();
     OPENEFS_RETURN_IF_ERROR(ReadSelections());

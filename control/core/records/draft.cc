@@ -6,6 +6,10 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include "absl/strings/str_cat.h"
+#include "metadata/secrets/backup_store_record.h"
+#include "metadata/secrets/notice_settings_record.h"
+#include "proto/bucket_keys.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::control {
 namespace {
@@ -14,9 +18,15 @@ namespace {
 // not so many requests under way in all API servers.
 constexpr int kMaxAttempts = 200;
 
-// The record store's limit is 1 KiB more: what others note in a record, such as its state, has
-// room.
+// Until an upgrade is finalized, the record store's limit is 1 KiB more: what others note in a
+// record, such as its state, has room.
 constexpr size_t kMaxRecordBytes = size_t{63} << 10;
+
+// These few are bounded where their CA files are read.
+bool HoldsCaFile(const std::string& key) {
+  return key == bucket_keys::kRecord || key == metadata::kNoticeSettingsKey ||
+         key.starts_with(metadata::kBackupStores) || key.starts_with(efs_keys::AllPeers());
+}
 
 constexpr uint64_t kUnstoredRevision = UINT64_MAX;
 
@@ -83,7 +93,7 @@ void Draft::Put(const std::string& key, const google::protobuf::MessageLite& mes
 }
 
 void Draft::PutText(const std::string& key, std::string text) {
-  if (text.size() > kMaxRecordBytes) {
+  if (text.size() > kMaxRecordBytes && !HoldsCaFile(key)) {
     Fail(absl::FailedPreconditionError(
         absl::StrCat("The tags, policy and rules of a resource may take ", kMaxRecordBytes,
                      " bytes together; these take ", text.size(), ".")));

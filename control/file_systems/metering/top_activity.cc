@@ -125,6 +125,18 @@ std::vector<TopRow> TopClients(const std::vector<pb::Activity>& activities) {
   return ranking.Busiest();
 }
 
+std::vector<TopRow> TopUsers(const std::vector<pb::Activity>& activities) {
+  Ranking ranking;
+  for (const pb::Activity& activity : activities) {
+    for (const pb::Activity::Client& user : activity.users()) {
+      TopRow& row = ranking.Row(activity.fs_id(), std::to_string(user.uid()), "");
+      row.uid = user.uid();
+      Add(user, SecondsOf(activity), &row);
+    }
+  }
+  return ranking.Busiest();
+}
+
 std::vector<TopRow> TopDirectories(metadata::MetadataClient& client,
                                    const std::vector<pb::Activity>& activities) {
   Paths paths = FindPaths(client, SampledInodes(activities), kMostShardsOfPath);

@@ -1,4 +1,4 @@
-// The busiest clients and directories, from what the front-ends tell of their last seconds.
+// The busiest clients, users and directories, from what the front-ends tell of them.
 #pragma once
 
 #include <cstddef>
@@ -27,11 +27,13 @@ struct TopRow {
   double request_us = 0;
   double waited_us = 0;
   metering::LatencyBuckets latencies = {};
+  uint32_t uid = 0;  // of a user
 };
 
-// Both lists are ordered by metered bytes. The directories are estimated from samples, and finding
+// All lists are ordered by metered bytes. The directories are estimated from samples, and finding
 // their paths blocks.
 std::vector<TopRow> TopClients(const std::vector<pb::Activity>& activities);
+std::vector<TopRow> TopUsers(const std::vector<pb::Activity>& activities);
 std::vector<TopRow> TopDirectories(metadata::MetadataClient& client,
                                    const std::vector<pb::Activity>& activities);
 

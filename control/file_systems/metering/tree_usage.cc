@@ -6,54 +6,14 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/strings/str_split.h"
 #include "common/metering/storage.h"
 #include "common/shards.h"
-#include "control/core/records/system_client.h"
-#include "metadata/client/routing.h"
+#include "control/file_systems/metering/directory_pages.h"
 
 namespace openefs::control {
 namespace {
 
-// Clients share the metadata's leader with the walk, so it asks for few and small pages.
-constexpr size_t kPagesAtOnce = 8;
 constexpr uint32_t kPageEntries = 1'024;
-constexpr uint32_t kPageBytes = 512 << 10;
-constexpr int64_t kPatienceMs = 30'000;  // outlasts an election
-
-pb::SegmentRequest SegmentAt(const pb::FileRef& file) {
-  pb::SegmentRequest request;
-  metadata::RouteToFileSystem(file.fs_id(), &request);
-  *request.add_operations()->mutable_put_file()->mutable_file() = file;
-  return request;
-}
-
-absl::StatusOr<pb::Attributes> AttributesAfter(metadata::MetadataClient& client,
-                                               pb::SegmentRequest request) {
-  request.add_operations()->mutable_get_attr();
-  const auto result =
-      ExecuteEach(client, {std::move(request)}, {.timeout_ms = kPatienceMs}).front();
-  if (!result.ok()) return metadata::NotFoundIfMissingFile(result.status());
-  return result->attributes();
-}
-
-absl::StatusOr<pb::Attributes> Resolve(metadata::MetadataClient& client, FileSystemId fs_id,
-                                       const std::string& path) {
-  pb::SegmentRequest root;
-  metadata::RouteToFileSystem(fs_id, &root);
-  root.add_operations()->mutable_put_root()->set_fs_id(fs_id);
-  absl::StatusOr<pb::Attributes> found = AttributesAfter(client, std::move(root));
-  for (const absl::string_view name : absl::StrSplit(path, '/', absl::SkipEmpty())) {
-    if (!found.ok() || name == ".") continue;
-    if (name == ".." || found->type() == pb::SYMLINK) {
-      return absl::InvalidArgumentError("the path must contain no `..` and no symbolic link");
-    }
-    pb::SegmentRequest step = SegmentAt(found->file());
-    step.add_operations()->mutable_lookup()->set_name(std::string(name));
-    found = AttributesAfter(client, std::move(step));
-  }
-  return found;
-}
 
 struct LargerChild {
   bool operator()(const ChildUsage& left, const ChildUsage& right) const {
@@ -74,19 +34,16 @@ class Walk {
   TreeUsage usage() const { return {usage_, {largest_.begin(), largest_.end()}, children_}; }
 
   absl::Status Step(metadata::MetadataClient& client) {
-    std::vector<pb::SegmentRequest> pages;
+    std::vector<DirectoryPage> pages;
     std::vector<Child> owners;
     for (; !done() && pages.size() < kPagesAtOnce; waiting_.pop_back()) {
-      pages.push_back(std::move(waiting_.back().request));
+      pages.push_back(std::move(waiting_.back().page));
       owners.push_back(std::move(waiting_.back().owner));
     }
-    const auto results = ExecuteEach(client, pages, {.timeout_ms = kPatienceMs});
+    const auto results = ReadDirectoryPages(client, pages, kPageEntries);
+    if (!results.ok()) return results.status();
     for (size_t i = 0; i < pages.size(); ++i) {
-      if (results[i].ok()) {
-        TakePage(pages[i].operations(0).put_file().file(), results[i]->read_dir(), owners[i]);
-      } else if (!metadata::IsMissingFile(results[i].status())) {  // it may be removed meanwhile
-        return results[i].status();
-      }
+      TakePage(pages[i].directory(), (*results)[i], owners[i]);
       Release(std::move(owners[i]));
     }
     return absl::OkStatus();
@@ -96,7 +53,7 @@ class Walk {
   // Shared by the unread pages below one child. Null for the pages of the top directory.
   using Child = std::shared_ptr<ChildUsage>;
   struct UnreadPage {
-    pb::SegmentRequest request;
+    DirectoryPage page;
     Child owner;
   };
 
@@ -109,10 +66,7 @@ class Walk {
   }
 
   void TakePage(const pb::FileRef& directory, const pb::ReadDirResult& page, const Child& owner) {
-    if (page.resume_cookie() != 0) AskFor(directory, page.resume_cookie(), owner);
-    if (!page.end() && !page.entries().empty()) {
-      AskFor(directory, page.entries().rbegin()->cookie(), owner);
-    }
+    if (const uint64_t cookie = CookieAfterPage(page)) AskFor(directory, cookie, owner);
     for (const pb::ReadDirResult::Entry& entry : page.entries()) {
       Child child = owner;
       if (child == nullptr)
@@ -124,12 +78,7 @@ class Walk {
   }
 
   void AskFor(const pb::FileRef& directory, uint64_t cookie, const Child& owner) {
-    waiting_.push_back({SegmentAt(directory), owner});
-    pb::ReadDir* read = waiting_.back().request.add_operations()->mutable_read_dir();
-    read->set_cookie(cookie);
-    read->set_max_entries(kPageEntries);
-    read->set_max_bytes(kPageBytes);
-    read->set_want_attributes(true);
+    waiting_.push_back({PageOfDirectory(directory, cookie), owner});
   }
 
   void Count(const pb::Attributes& object, const Child& owner) {
@@ -171,7 +120,7 @@ class Walk {
 absl::StatusOr<TreeUsage> MeasureChildren(metadata::MetadataClient& client, FileSystemId fs_id,
                                           const std::string& path, size_t max_children,
                                           absl::FunctionRef<bool()> stopped) {
-  const absl::StatusOr<pb::Attributes> top = Resolve(client, fs_id, path);
+  const absl::StatusOr<pb::Attributes> top = FindTopOfTree(client, fs_id, path);
   if (!top.ok()) return top.status();
   Walk walk(*top, max_children);
   while (!walk.done()) {

@@ -128,6 +128,7 @@ absl::StatusOr<bool> Delete(JobContext& context, metadata::RecordStore& records,
     draft.Remove(key);
     draft.Remove(efs_keys::KeyChange(file_system.id()));
     draft.Remove(home_directory_keys::DefaultQuotaGaps(file_system.account(), file_system.id()));
+    draft.Remove(home_directory_keys::FullQuotas(file_system.account(), file_system.id()));
     draft.Remove(efs_keys::CreationToken(file_system.account(), file_system.creation_token()));
     const std::string own_group = OwnSecurityGroupId(file_system.id());
     if (const auto group = FindSecurityGroup(draft, file_system.account(), own_group))

@@ -34,6 +34,24 @@ pb::QuotaAmount LimitOfRule(const DefaultQuotaRule& rule) {
   return MakeAmount(rule.max_bytes(), rule.max_files());
 }
 
+absl::StatusOr<pb::PutDefaultQuotas> ResolveDefaultQuotas(
+    metadata::MetadataClient& client, const pb::EfsFileSystem& file_system,
+    const std::shared_ptr<StopSignal>& signal) {
+  pb::PutDefaultQuotas resolved;
+  for (const DefaultQuotaRule& rule : file_system.default_quotas().rules()) {
+    const auto parent = FindLiveDirectory(client, file_system.fs_id(), rule.path(), signal);
+    if (absl::IsNotFound(parent.status())) continue;
+    if (!parent.ok()) return parent.status();
+    pb::DefaultQuota& one = *resolved.add_defaults();
+    one.set_parent(parent->file().inode());
+    one.set_generation(parent->file().generation());
+    *one.mutable_limit() = LimitOfRule(rule);
+    one.set_source(SourceOfRule(rule));
+    one.set_by_owner(rule.by_owner());
+  }
+  return resolved;
+}
+
 const DefaultQuotaRule* RuleOfQuota(const pb::EfsFileSystem& file_system,
                                     const pb::QuotaRecord& quota) {
   for (const DefaultQuotaRule& rule : file_system.default_quotas().rules()) {

@@ -12,12 +12,8 @@
 
 namespace openefs::control {
 
-// Together they fit in the room that a file system's record and a sync's offer have to spare.
-inline constexpr int kMaxDefaultQuotas = 8;
+// With kMaxDefaultQuotas, this bounds the room that rules take in a file system's record.
 inline constexpr size_t kMaxDefaultQuotaPathBytes = 255;
-
-// Rules leave room for exceptions, tags and the file system's own quota.
-inline constexpr uint32_t kMaxQuotasOfRules = kMaxQuotas - 100;
 
 // Begins the source of every quota that a rule has given.
 inline constexpr char kDefaultQuotaKind[] = "each-in:";
@@ -32,6 +28,12 @@ bool AreValidDefaultQuotas(const pb::DefaultQuotas& defaults);
 
 std::string SourceOfRule(const DefaultQuotaRule& rule);
 pb::QuotaAmount LimitOfRule(const DefaultQuotaRule& rule);
+
+// The rules as the shards apply them to new directories, without those whose path is missing.
+// Blocks.
+absl::StatusOr<pb::PutDefaultQuotas> ResolveDefaultQuotas(
+    metadata::MetadataClient& client, const pb::EfsFileSystem& file_system,
+    const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>());
 
 // The rule that has given the quota. Null: none has, or it was deleted.
 const DefaultQuotaRule* RuleOfQuota(const pb::EfsFileSystem& file_system,

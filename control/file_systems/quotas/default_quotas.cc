@@ -3,13 +3,14 @@
 #include <utility>
 
 #include "common/assign_or_return.h"
+#include "common/restore_directory.h"
 #include "common/return_if_error.h"
 #include "common/text.h"
 #include "control/core/records/draft.h"
-#include "control/core/records/restore_directory.h"
 #include "control/core/records/test_scale.h"
 #include "control/file_systems/quotas/default_quota_rules.h"
 #include "control/file_systems/quotas/quota_tags.h"
+#include "metadata/client/refusal.h"
 #include "proto/efs_keys.h"
 #include "proto/home_directory_keys.h"
 
@@ -30,18 +31,13 @@ struct HomeQuota {
 };
 using HomeQuotas = std::map<std::pair<int, uint64_t>, HomeQuota>;  // by kind and number
 
-// It holds all homes, so one user's limit would stop the restore. A user cannot pose as one.
-bool IsRestoreDirectory(const DefaultQuotaRule& rule, const HomeListing::Home& home) {
-  return rule.path() == "/" && home.owner == 0 && home.name.starts_with(kRestoreDirectoryPrefix);
-}
-
 void AddHomeQuotas(const DefaultQuotaRule& rule, const HomeListing& listing, HomeQuotas& wanted) {
   const std::string source = SourceOfRule(rule);
   const std::string prefix = rule.path() == "/" ? "/" : rule.path() + "/";
   for (const HomeListing::Home& home : listing.homes) {
     // A home is often root's until it is handed over, and a quota would stop root everywhere.
     if (rule.by_owner() && home.owner == 0) continue;
-    if (IsRestoreDirectory(rule, home)) continue;
+    if (rule.path() == "/" && IsRestoreDirectory(home.name, home.owner)) continue;
     const pb::QuotaId id = rule.by_owner() ? MakeQuotaId(pb::QuotaId::USER, home.owner)
                                            : MakeQuotaId(pb::QuotaId::DIRECTORY, home.inode);
     HomeQuota& quota = wanted[{id.kind(), id.number()}];
@@ -77,6 +73,19 @@ absl::StatusOr<bool> DefaultQuotaKeeper::List(JobContext& context, bool with_own
     has_changed |= differs;
   }
   return has_changed;
+}
+
+absl::Status DefaultQuotaKeeper::TellShards(JobContext& context) {
+  OPENEFS_ASSIGN_OR_RETURN(const pb::PutDefaultQuotas defaults,
+                           ResolveDefaultQuotas(context.metadata, file_system_, context.signal));
+  if (told_to_shards_ == defaults.SerializeAsString()) return absl::OkStatus();
+  told_to_shards_.reset();
+  const absl::Status told =
+      metadata::QuotaAdmin(&context.metadata, file_system_.fs_id(), context.signal)
+          .PutDefaults(defaults);
+  if (told.ok()) told_to_shards_ = defaults.SerializeAsString();
+  // Until an upgrade is finalized, only this job gives quotas.
+  return metadata::IsRefusedWith(told, {pb::FS_NOTSUPP}) ? absl::OkStatus() : told;
 }
 
 // For a quota that no listing asks for.
@@ -133,6 +142,7 @@ absl::StatusOr<bool> DefaultQuotaKeeper::Apply(JobContext& context,
     OPENEFS_RETURN_IF_ERROR(Report(context, {}));
     return false;
   }
+  OPENEFS_RETURN_IF_ERROR(TellShards(context));
   OPENEFS_RETURN_IF_ERROR(List(context, /*with_owners=*/true).status());
   const Plan plan = MakePlan(quotas);
   OPENEFS_RETURN_IF_ERROR(Report(context, plan.gaps));

@@ -1,5 +1,6 @@
 // Gives the directories in the path of each default quota, or their owners, an ordinary quota.
-// A quota that a user or a tag has set stays as it is.
+// A quota that a user or a tag has set stays as it is. New directories get theirs from the shards,
+// which are told the defaults.
 #pragma once
 
 #include <map>
@@ -40,12 +41,14 @@ class DefaultQuotaKeeper {
 
   absl::StatusOr<bool> List(JobContext& context, bool with_owners);
   Plan MakePlan(const std::vector<metadata::QuotaSummary>& quotas) const;
+  absl::Status TellShards(JobContext& context);
   bool IsAbandoned(const metadata::QuotaSummary& quota) const;
   absl::Status Report(JobContext& context, const pb::DefaultQuotaGaps& gaps);
 
   pb::EfsFileSystem file_system_;
   std::map<std::string, HomeListing> listings_;  // by the rule's path
   std::optional<std::string> reported_;          // serialized
+  std::optional<std::string> told_to_shards_;    // serialized
 };
 
 }  // namespace openefs::control

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "common/limits.h"
-#include "control/core/records/look_up_path.h"
 #include "control/core/records/system_client.h"
+#include "control/file_systems/quotas/quota_paths.h"
 #include "metadata/client/shards/shard_client.h"
 
 namespace openefs::control {
@@ -47,11 +47,10 @@ absl::StatusOr<bool> UpdateHomeListing(metadata::MetadataClient& client,
                                        const std::shared_ptr<StopSignal>& signal, FileSystemId fs,
                                        const std::string& path, bool with_owners,
                                        HomeListing& listing) {
-  const absl::StatusOr<pb::Attributes> parent = LookUpPath(client, fs, path, signal);
-  if (!parent.ok() && !metadata::IsMissingFile(parent.status()) && !IsUnusablePath(parent.status()))
-    return parent.status();
+  const absl::StatusOr<pb::Attributes> parent = FindLiveDirectory(client, fs, path, signal);
+  if (!parent.ok() && !absl::IsNotFound(parent.status())) return parent.status();
   absl::StatusOr<HomeListing> now = HomeListing();
-  if (parent.ok() && parent->type() == pb::DIRECTORY && parent->file().snapshot() == 0) {
+  if (parent.ok()) {
     const bool is_same =
         parent->file().inode() == listing.parent && parent->change() == listing.change;
     if (is_same && !with_owners) return false;

@@ -21,15 +21,22 @@ pb::SegmentRequest SegmentAtRoot(FileSystemId fs) {
 
 }  // namespace
 
-absl::StatusOr<pb::QuotaId> FindQuotaOfPath(metadata::MetadataClient& client, FileSystemId fs,
-                                            const std::string& path,
-                                            const std::shared_ptr<StopSignal>& signal) {
-  if (SplitPathIntoNames(path).empty()) return pb::QuotaId();
-  const auto found = LookUpPath(client, fs, path, signal);
+absl::StatusOr<pb::Attributes> FindLiveDirectory(metadata::MetadataClient& client, FileSystemId fs,
+                                                 const std::string& path,
+                                                 const std::shared_ptr<StopSignal>& signal) {
+  auto found = LookUpPath(client, fs, path, signal);
   const bool is_missing =
       found.ok() ? found->type() != pb::DIRECTORY || found->file().snapshot() != 0
                  : metadata::IsMissingFile(found.status()) || IsUnusablePath(found.status());
   if (is_missing) return absl::NotFoundError("there is no directory " + path);
+  return found;
+}
+
+absl::StatusOr<pb::QuotaId> FindQuotaOfPath(metadata::MetadataClient& client, FileSystemId fs,
+                                            const std::string& path,
+                                            const std::shared_ptr<StopSignal>& signal) {
+  if (SplitPathIntoNames(path).empty()) return pb::QuotaId();
+  const auto found = FindLiveDirectory(client, fs, path, signal);
   if (!found.ok()) return found.status();
   return MakeQuotaId(pb::QuotaId::DIRECTORY, found->file().inode());
 }

@@ -10,8 +10,12 @@
 
 namespace openefs::control {
 
-// The quota of "/" is that of the file system. NOT_FOUND: the path leads to no live directory.
-// Symbolic links are not followed.
+// NOT_FOUND: the path leads to no live directory. Symbolic links are not followed.
+absl::StatusOr<pb::Attributes> FindLiveDirectory(metadata::MetadataClient& client, FileSystemId fs,
+                                                 const std::string& path,
+                                                 const std::shared_ptr<StopSignal>& signal);
+
+// The quota of "/" is that of the file system. Errors are those of FindLiveDirectory.
 absl::StatusOr<pb::QuotaId> FindQuotaOfPath(
     metadata::MetadataClient& client, FileSystemId fs, const std::string& path,
     const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>());

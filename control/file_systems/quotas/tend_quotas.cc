@@ -1,5 +1,5 @@
 // Tending quotas: follows their tags and defaults, counts existing files, completes deletions and
-// exports usage. Limits are enforced without this job.
+// reports usage. Limits are enforced without this job.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -14,6 +14,7 @@
 #include "control/core/scheduler/queued_job.h"
 #include "control/core/scheduler/stopped_jobs.h"
 #include "control/file_systems/quotas/default_quotas.h"
+#include "control/file_systems/quotas/full_quotas.h"
 #include "control/file_systems/quotas/jobs.h"
 #include "control/file_systems/quotas/quota_gauges.h"
 #include "control/file_systems/quotas/quota_tags.h"
@@ -58,6 +59,7 @@ struct TendedFileSystem {
 
   pb::EfsFileSystem fs;
   DefaultQuotaKeeper defaults;
+  FullQuotaReporter full_quotas;
   Backoff pause{kQuotaRoundMs, kNoQuotaSurveyMs};
   int64_t next_visit_ms = INT64_MIN;
 };
@@ -157,6 +159,7 @@ absl::StatusOr<int64_t> TendQuotasJob::Visit(JobContext& context, TendedFileSyst
     // The quota of an access point that was just created must not look abandoned.
     OPENEFS_RETURN_IF_ERROR(FollowAccessPoints(context));
   }
+  OPENEFS_RETURN_IF_ERROR(tended.full_quotas.Report(context, fs, all->quotas));
   const absl::StatusOr<bool> has_worked = AdvanceQuotas(context.clock, admin, *all);
   if (!has_worked.ok()) return has_worked.status();
   const TaggedQuotas tagged = TagsOf(fs);

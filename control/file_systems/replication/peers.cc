@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "control/core/records/typed_records.h"
 #include "control/file_systems/replication/configuration.h"
+#include "control/web/http/uri.h"
 #include "metadata/secrets/access_secret.h"
 #include "proto/efs_keys.h"
 
@@ -36,6 +37,8 @@ absl::Status CheckNewPeer(const Network& network, const pb::EfsPeer& peer,
       !IsAlphanumericOr("-.:[]", peer.endpoint().substr(kScheme.size()), 255)) {
     return absl::InvalidArgumentError("the endpoint must have the form https://HOST:PORT");
   }
+  if (!HasUsablePort(peer.endpoint()))
+    return absl::InvalidArgumentError("the endpoint's port must be from 1 to 65535");
   if (IsAlphanumericOr("", credentials.access_key, 128) && !credentials.secret.empty())
     return absl::OkStatus();
   return absl::InvalidArgumentError(

@@ -16,9 +16,11 @@
 #include "common/ip_range.h"
 #include "common/random.h"
 #include "common/return_if_error.h"
+#include "common/text.h"
 #include "control/health/notices/message.h"
 #include "control/health/notices/send_mail.h"
 #include "control/web/http/http_client.h"
+#include "control/web/http/uri.h"
 
 namespace openefs::control {
 namespace {
@@ -54,7 +56,7 @@ absl::Status CheckMailSettings(const pb::NoticeSettings::Mail& mail) {
     return absl::InvalidArgumentError(
         "the mail server must be smtp://HOST[:PORT] or smtps://HOST[:PORT], without a user");
   }
-  if (url.has_port() && url.port_number() == 0)
+  if (!HasUsablePort(mail.server()))
     return absl::InvalidArgumentError("the mail server's port must be from 1 to 65535");
   if (mail.plaintext() && url.scheme() == "smtp" && !mail.user().empty() &&
       !IsLoopbackUrl(mail.server()))
@@ -111,10 +113,18 @@ std::string DescribeChannel(const pb::NoticeSettings& settings, const std::strin
 }
 
 absl::Status CheckNoticeSettings(const pb::NoticeSettings& settings) {
+  constexpr size_t kMostNameBytes = 255;
+  for (const std::string& name : {settings.cluster_name(), settings.mail().user()}) {
+    if (name.size() > kMostNameBytes || EscapeUnprintable(name) != name) {
+      return absl::InvalidArgumentError(absl::StrCat("a name must be one line of at most ",
+                                                     kMostNameBytes,
+                                                     " bytes, without control characters"));
+    }
+  }
   const auto webhook = ViewOfUrl(settings.webhook().url());
   if (settings.has_webhook() && !HasSchemeAndHost(webhook, "http"))
     return absl::InvalidArgumentError("the webhook must be an https:// or http:// URL");
-  if (webhook.has_port() && webhook.port_number() == 0)
+  if (settings.has_webhook() && !HasUsablePort(settings.webhook().url()))
     return absl::InvalidArgumentError("the webhook's port must be from 1 to 65535");
   return settings.has_mail() ? CheckMailSettings(settings.mail()) : absl::OkStatus();
 }

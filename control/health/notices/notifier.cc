@@ -26,6 +26,7 @@ constexpr int64_t kAwaitNoticeSettingsMs = 5'000;
 constexpr int64_t kNoticeLeaseMs = 3 * kNoticeRoundMs;
 // Each that is dead costs a round without a quorum a few seconds.
 constexpr int kMostNoticeSenders = 16;
+constexpr size_t kMostNoticeCacheBytes = 2 << 20;  // two records
 
 }  // namespace
 
@@ -37,7 +38,8 @@ Notifier::Notifier(metadata::MetadataClient* client, MetadataNodes metadata,
       lease_({"send_notices", SystemRandom::Get()->Bytes(16), ScaledWaitMs(kNoticeLeaseMs)}, client,
              worker_.signal()) {
   observer_.set_probe_policy({.mode = ProbePolicy::kAwait, .max_age_ms = kNoticeRoundMs});
-  if (!cache_.ParseFromString(ReadSmallFile(options_.cache_file).value_or(""))) cache_.Clear();
+  const std::string cached = ReadSmallFile(options_.cache_file, kMostNoticeCacheBytes).value_or("");
+  if (!cache_.ParseFromString(cached)) cache_.Clear();
   written_ = cache_;
   worker_.Start("notifier", ScaledWaitMs(kAwaitNoticeSettingsMs), [this] {
     if (!cache_.has_settings()) Synchronize().IgnoreError();  // it is tried again

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/text.h"
+#include "control/core/records/test_scale.h"
 #include "control/health/status/disks.h"
 #include "control/health/status/planned_outage.h"
 #include "control/health/status/verdict.h"
@@ -18,6 +19,8 @@ constexpr int kNoLongerFillingPercent = kFillingPercent - 5;
 constexpr int kMostDiskTroubles = 40;
 constexpr size_t kMostTitleBytes = 200;
 constexpr size_t kMostDetails = 20;
+// Homes that fill one after another share a notice.
+constexpr int64_t kGrownTroublePauseMs = int64_t{15} * 60'000;
 
 std::string NextStepText(const Remedy& remedy) {
   return absl::StrCat("Next: ", remedy.command, "  # ", remedy.hint);
@@ -59,13 +62,37 @@ void SurveyDisks(const Observation& seen, TroubleSurvey& survey) {
   }
 }
 
+void SurveyQuotas(const Observation& seen, const ClusterVerdict& verdict, TroubleSurvey& survey) {
+  const FullQuotaStatus& quotas = seen.homes.quotas;
+  if (quotas.full.grown_ms != 0) survey.undecided.insert(kFullQuotasTopic);
+  if (quotas.full.grown_ms != 0 || quotas.almost_full.grown_ms != 0)
+    survey.undecided.insert(kAlmostFullQuotasTopic);
+  for (const HealthFinding& finding : verdict.findings) {
+    if (finding.topic != kFullQuotasTopic && finding.topic != kAlmostFullQuotasTopic) continue;
+    const FillingQuotas& level =
+        finding.topic == kFullQuotasTopic ? quotas.full : quotas.almost_full;
+    if (level.grown_ms == 0) continue;  // they were full, and that has been told
+    survey.present[finding.topic] = {.level = "filling",
+                                     .title = finding.text,
+                                     .details = {NextStepText(finding.remedy)},
+                                     .grown_ms = level.grown_ms,
+                                     .seen_ms = seen.state.time_ms()};
+  }
+}
+
+bool HasGrownSince(const pb::NoticeLedger::Trouble& told, const Trouble& trouble) {
+  return trouble.grown_ms > told.grown_ms() &&
+         trouble.seen_ms >= told.seen_ms() + ScaledWaitMs(kGrownTroublePauseMs);
+}
+
 Troubles DifferencesFrom(const pb::NoticeLedger& ledger, const TroubleSurvey& survey) {
   Troubles changes;
   int room = kMostDiskTroubles - ledger.troubles_size();
   for (const auto& [topic, trouble] : survey.present) {
     const auto told = ledger.troubles().find(topic);
     if (told != ledger.troubles().end() && told->second.level() == trouble.level &&
-        std::ranges::includes(told->second.failed_disks(), trouble.failed_disks))
+        std::ranges::includes(told->second.failed_disks(), trouble.failed_disks) &&
+        !HasGrownSince(told->second, trouble))
       continue;
     if (!topic.starts_with("disk/") || room-- > 0) changes[topic] = trouble;
   }
@@ -95,6 +122,7 @@ TroubleSurvey SurveyTroubles(const Observation& seen) {
       survey.present[finding.topic] = {"failing", finding.text, {NextStepText(finding.remedy)}};
   }
   SurveyDisks(seen, survey);
+  SurveyQuotas(seen, verdict, survey);
   return survey;
 }
 
@@ -113,6 +141,8 @@ void MarkAsTold(const Troubles& told, pb::NoticeLedger& ledger) {
       entries.erase(topic);
     } else {
       entries[topic].set_level(trouble.level);
+      entries[topic].set_grown_ms(trouble.grown_ms);
+      entries[topic].set_seen_ms(trouble.seen_ms);
       entries[topic].set_title(ToValidUtf8(trouble.title, kMostTitleBytes));
       entries[topic].mutable_failed_disks()->Assign(trouble.failed_disks.begin(),
                                                     trouble.failed_disks.end());

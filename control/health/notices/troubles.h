@@ -16,6 +16,10 @@ struct Trouble {
   std::string title;
   std::vector<std::string> details = {};
   std::set<std::string> failed_disks = {};  // by node; each further one is worth another notice
+  // For a trouble of many parts, by the cluster's time. When another part has come, that is worth
+  // another notice, but only some time after the last one.
+  uint64_t grown_ms = 0;
+  uint64_t seen_ms = 0;
 };
 using Troubles = std::map<std::string, Trouble>;  // by topic
 

@@ -91,8 +91,7 @@ void HealthChecks::CheckUnplannedBackups() {
   const pb::BackupReport& report = seen_.backups.report;
   if (!report.undecided().first().empty()) {
     const auto& first = report.undecided().first(0);
-    const std::string account =
-        first.account() == efs_keys::kUsualAccount ? "" : " --account " + first.account();
+    const std::string account = AccountOptionOf(first.account());
     Advise("No backups are scheduled for " + UnplannedText(report.undecided()),
            {absl::StrCat("openefs backup policy ", first.id(), " on", account),
             "and likewise for the others; `off` for one that needs none"});

@@ -58,6 +58,7 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   CheckBackupDisk();
   CheckUnplannedBackups();
   CheckHomeDirectories();
+  CheckFullQuotas();
   CheckOpenFileSystems();
   CheckSourcePorts();
   CheckRefusedMounts();

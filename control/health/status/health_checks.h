@@ -64,6 +64,9 @@ class HealthChecks {
   // home_directory_status.cc
   void CheckHomeDirectories();
 
+  // full_quota_status.cc
+  void CheckFullQuotas();
+
   // upgrade_checks.cc
   void CheckUpgrade();
 

@@ -34,10 +34,6 @@ absl::StatusOr<bool> MayUseUserGroups(metadata::RecordStore& records, const std:
   });
 }
 
-std::string AccountOptionOf(const std::string& account) {
-  return account == efs_keys::kUsualAccount ? "" : " --account " + account;
-}
-
 std::vector<std::string> SentencesOfGaps(const std::string& id, const pb::DefaultQuotaGaps& gaps) {
   std::vector<std::string> sentences;
   if (gaps.unlimited() > 0) {
@@ -84,6 +80,7 @@ absl::StatusOr<HomeDirectoryStatus> ReadHomeDirectoryStatus(metadata::RecordStor
         absl::StrSplit(record.key.substr(gaps.size()), '/');
     status.quota_gaps[account_and_id.second] = {account_and_id.first, record.value};
   }
+  OPENEFS_ASSIGN_OR_RETURN(status.quotas, ReadFullQuotaStatus(records));
   return status;
 }
 

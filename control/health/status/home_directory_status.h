@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "control/health/status/full_quota_status.h"
 #include "metadata/client/record_store.h"
 
 namespace openefs::control {
@@ -18,6 +19,7 @@ struct HomeDirectoryStatus {
   // By account: the milliseconds since a table in use was last uploaded, if that is over a day.
   std::map<std::string, uint64_t> stale_tables;
   std::map<std::string, QuotaGap> quota_gaps;  // by file system
+  FullQuotaStatus quotas;
 };
 
 // `now_ms` is the cluster's time. Blocks.

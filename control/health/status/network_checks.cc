@@ -35,7 +35,7 @@ void HealthChecks::CheckMountAddresses() {
   for (const pb::EfsMountTarget& target : seen_.conflicting_targets) {
     std::string move = "openefs mount-target create " + target.file_system();
     if (!target.access_point().empty()) move += " --access-point " + target.access_point();
-    if (target.account() != efs_keys::kUsualAccount) move += " --account " + target.account();
+    move += AccountOptionOf(target.account());
     std::vector<std::string> addresses = metadata::AddressesOf(target);
     std::erase_if(addresses, [&](const auto& address) { return !conflicts.contains(address); });
     Degrade(absl::StrCat("Mount target ", target.id(), " is not served, because another machine ",

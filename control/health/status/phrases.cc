@@ -8,6 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::control {
 
@@ -32,6 +33,10 @@ std::string AsShellWord(const std::string& word) {
   };
   if (std::ranges::all_of(word, is_plain)) return word;
   return absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
+}
+
+std::string AccountOptionOf(const std::string& account) {
+  return account == efs_keys::kUsualAccount ? "" : " --account " + account;
 }
 
 }  // namespace openefs::control

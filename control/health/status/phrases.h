@@ -16,5 +16,7 @@ std::string TimeLeftText(uint64_t seconds);  // 0: not known
 
 // A host's name comes from its configuration, and operators paste the command into a shell.
 std::string AsShellWord(const std::string& word);
+// " --account 123456789012", or nothing for the usual account.
+std::string AccountOptionOf(const std::string& account);
 
 }  // namespace openefs::control

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/url/encode.hpp>
+#include <boost/url/parse.hpp>
 #include <boost/url/pct_string_view.hpp>
 #include <boost/url/rfc/unreserved_chars.hpp>
 
@@ -50,6 +51,11 @@ std::string_view PathOf(std::string_view target) { return target.substr(0, targe
 std::string_view QueryOf(std::string_view target) {
   const size_t mark = target.find('?');
   return mark == std::string_view::npos ? "" : target.substr(mark + 1);
+}
+
+bool HasUsablePort(const std::string& url) {
+  const auto parsed = boost::urls::parse_uri(url);
+  return parsed && (!parsed->has_port() || parsed->port_number() != 0);
 }
 
 }  // namespace openefs::control

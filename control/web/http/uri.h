@@ -29,4 +29,7 @@ std::optional<Pairs> ParsePairs(std::string_view text);
 std::string_view PathOf(std::string_view target);
 std::string_view QueryOf(std::string_view target);
 
+// False: the URL is malformed, or its port is not from 1 to 65535. It need not have one.
+bool HasUsablePort(const std::string& url);
+
 }  // namespace openefs::control

@@ -96,6 +96,8 @@ absl::StatusOr<S3Address> ParseS3Address(const std::string& url, std::string end
   if (endpoint.ends_with('/')) endpoint.pop_back();
   if (!IsHttpOrigin(endpoint))
     return absl::InvalidArgumentError(endpoint + ": expected the endpoint as https://HOST[:PORT]");
+  if (!HasUsablePort(endpoint))
+    return absl::InvalidArgumentError(endpoint + ": expected a port from 1 to 65535");
   S3Address address{endpoint, region, parts[1], ""};
   for (size_t i = 2; i < parts.size(); ++i) address.prefix += parts[i] + "/";
   address.virtual_host = addressing.empty() ? IsAmazonS3(endpoint) && FitsInHostName(address.bucket)

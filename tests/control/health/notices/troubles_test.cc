@@ -56,6 +56,27 @@ TEST_CASE("notices: a disk that hovers at the threshold is told once, and a mome
   CHECK(host.FillTo(79) == "Resolved: Disk nas:/mnt/disk1 is filling.");
 }
 
+TEST_CASE("notices: quotas that fill one after another share a notice, and none is left out") {
+  WatchedHost host;
+  FullQuotaStatus& quotas = host.homes.quotas;
+  quotas.almost_full = {1, 1, {"/ann in home"}, "list"};
+  CHECK(host.Rounds(5) == "1 quota is over 90% full: /ann in home.");
+  quotas = {.almost_full = {}, .full = {1, 2, {"/ann in home"}, "list"}};
+  CHECK(host.Rounds(5) == "1 quota is full: /ann in home.");
+  for (uint64_t count = 2; count <= 1'000; ++count) {
+    quotas.full = {count, 1 + count, {"many"}, "list"};
+    REQUIRE(host.Rounds(1).empty());
+  }
+  host.state.set_time_ms(3'600'000);
+  CHECK(host.Rounds(5) == "1000 quotas are full: many.");
+  host.state.set_time_ms(7'200'000);
+  quotas.full.count = 0;  // but they still lack room
+  quotas.almost_full.count = 1'000;
+  CHECK(host.Rounds(5).empty());
+  quotas = {};
+  CHECK_THAT(host.Rounds(5), Catch::Contains("Resolved: 1000 quotas are full"));
+}
+
 TEST_CASE("notices: a lasting trouble hides no failure of a disk") {
   WatchedHost host;
   pb::DataNode& second = *host.state.mutable_map()->add_data_nodes();
