@@ -48,7 +48,7 @@ void PrintBackupRules(const boost::json::object& schedule) {
     const std::string days = TextOf(rule, "DeleteAfterDays");
     SafePrintf("%s: next run (UTC) %s, kept %s\n", TextOf(rule, "RuleName"),
                BackupTimeOf(rule, "NextExecutionDate"),
-               days.empty() ? "until deleted" : days + " days");
+               days.empty() ? "until deleted" : days + (days == "1" ? " day" : " days"));
   }
 }
 

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -98,6 +99,7 @@ absl::StatusOr<OpenedPoints> OpenPointsInCluster(const BrowseOptions& options, b
     return control::OpenBackupStore(store, root_key.get(), std::make_shared<StopSignal>());
   };
   std::map<std::string, absl::StatusOr<control::Repository>> stores;
+  std::set<std::string> reported;  // a missing store fails all its points alike
   OpenedPoints opened;
   for (const pb::RecoveryPoint& point : records) {
     if (!stores.contains(point.store())) stores.emplace(point.store(), open_store(point.store()));
@@ -109,7 +111,8 @@ absl::StatusOr<OpenedPoints> OpenPointsInCluster(const BrowseOptions& options, b
       continue;
     }
     if (records.size() == 1) return manifest.status();
-    ReportError(absl::DataLossError(absl::StrCat(point.id(), ": ", manifest.status().message())));
+    if (reported.emplace(manifest.status().message()).second)
+      ReportError(absl::DataLossError(absl::StrCat(point.id(), ": ", manifest.status().message())));
     opened.problem = absl::DataLossError("some recovery points could not be searched");
   }
   return opened;

@@ -28,6 +28,11 @@ struct NewAccessPointOptions : EfsOptions {
   std::string permissions = "0755";
 };
 
+// A list that is too short takes the next option for its rest.
+std::string NamesAnOwner(const std::string& value) {
+  return value.starts_with('-') ? "give a user and a group, as in 1001,1001" : NotEmpty(value);
+}
+
 // A user, and then groups.
 absl::StatusOr<json::array> FindOwnerIds(EfsCalls& calls, const std::vector<std::string>& owners) {
   json::array ids;
@@ -84,13 +89,13 @@ void AddAccessPointCreateCommand(CLI::App& access_point, int* exit_code) {
       ->capture_default_str();
   create->add_option("--user", options->user, "USER,GROUP[,GROUP...] enforced for all requests")
       ->delimiter(',')
-      ->check(NotEmpty)
+      ->check(NamesAnOwner)
       ->expected(2, 18);
   create
       ->add_option("--owner", options->owner,
                    "USER,GROUP that owns the root directory if the first mount has to create it")
       ->delimiter(',')
-      ->check(NotEmpty)
+      ->check(NamesAnOwner)
       ->expected(2);
   create
       ->add_option("--permissions", options->permissions,

@@ -42,6 +42,11 @@ std::string MillisecondsOf(const json::value& item, const char* member) {
   return absl::StrFormat("%.1f ms", item.at(member).to_number<double>() / 1'000);
 }
 
+std::string RequestRateOf(const json::value& item) {
+  const std::string rounded = TextOf(item, "RequestsPerSecond");
+  return rounded == "0" ? "< 1" : rounded;
+}
+
 // For clients and for users.
 void PrintRequesters(const char* heading, std::span<const json::value> requesters) {
   const bool are_users = std::string_view(heading) == "USER";
@@ -49,7 +54,7 @@ void PrintRequesters(const char* heading, std::span<const json::value> requester
                "P99", "WAITED", are_users ? "" : "ACCESS POINT"});
   for (const json::value& one : requesters) {
     table.Add({are_users ? OwnerTextOf(one) : TextOf(one, "IpAddress"), TextOf(one, "FileSystemId"),
-               TextOf(one, "RequestsPerSecond"), BytesOf(one, "MeteredBytesPerSecond"),
+               RequestRateOf(one), BytesOf(one, "MeteredBytesPerSecond"),
                BytesOf(one, "ReadBytesPerSecond"), BytesOf(one, "WrittenBytesPerSecond"),
                MillisecondsOf(one, "RequestMicroseconds"), MillisecondsOf(one, "P99Microseconds"),
                MillisecondsOf(one, "WaitedMicroseconds"), TextOf(one, "AccessPointId")});
@@ -61,8 +66,8 @@ void PrintDirectories(std::span<const json::value> directories) {
   Table table({"DIRECTORY", "FILE SYSTEM", "REQUESTS/S", "METERED/S"});
   for (const json::value& one : directories) {
     const std::string path = TextOf(one, "Path");
-    table.Add({path.empty() ? "(not known)" : path, TextOf(one, "FileSystemId"),
-               TextOf(one, "RequestsPerSecond"), BytesOf(one, "MeteredBytesPerSecond")});
+    table.Add({path.empty() ? "(not known)" : path, TextOf(one, "FileSystemId"), RequestRateOf(one),
+               BytesOf(one, "MeteredBytesPerSecond")});
   }
   table.Print();
 }

@@ -207,7 +207,13 @@ absl::Status RunUserGroupsSet(EfsCalls& calls, const SetUserGroupsOptions& optio
   const bool is_current =
       std::ranges::none_of(read.unanswered, [&](uint32_t uid) { return stored.contains(uid); });
   OPENEFS_RETURN_IF_ERROR(SendUserChanges(calls, changes, is_current));
-  OPENEFS_RETURN_IF_ERROR(control::AddOwnerNames(calls.records(), calls.account(), read.names));
+  OPENEFS_ASSIGN_OR_RETURN(const bool has_new_names,
+                           control::AddOwnerNames(calls.records(), calls.account(), read.names));
+  if (has_new_names && !options.json) {
+    SafePrintf("uploaded the names of %s and %s\n",
+               control::Counted(read.names.users.size(), "user"),
+               control::Counted(read.names.groups.size(), "group"));
+  }
   PrintUpload(options.json, table.size(), changes, read.gaps);
   if (read.gaps.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError("the upload is incomplete; all else in it is in force");

@@ -399,7 +399,8 @@ void NamespaceCheck::CheckFile(InodeId inode, const pb::InodeRecord& record, con
     Problem(inode, "is unlinked without an orphan row, or the other way round");
   }
   if (uses.orphan) CheckOrphan(inode, uses);
-  if (record.kept() && uses.kept_until_ms == 0) Problem(inode, "is kept without a time");
+  if (!is_view_ && record.kept() && uses.kept_until_ms == 0)
+    Problem(inode, "is kept without a time");
   if (record.type() == pb::SYMLINK && record.size() != record.symlink_target().size()) {
     Problem(inode, "size is not that of its target");
   }

@@ -1,6 +1,7 @@
 #include "metadata/state/default_quotas.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "common/metering/storage.h"
 #include "common/quota_amount.h"
@@ -20,6 +21,28 @@ const pb::DefaultQuota* FindDefault(const pb::QuotaHead& head, InodeId parent) {
 bool HoldsRestoredFiles(const Inode& home) {
   return home.record.parent() == kRootInode &&
          IsRestoreDirectory(home.record.name_in_parent(), home.record.uid());
+}
+
+// For a home that still has the label of its parent.
+pb::QuotaRecord QuotaOfHome(const pb::DefaultQuota& rule, const Inode& home) {
+  pb::QuotaRecord quota = RecordOfDefault(rule);
+  quota.set_outer_tree(home.record.tree());
+  return quota;
+}
+
+// The quota whose label an empty home on Max I/O has yet to take. Version 0: the shard lacks it.
+std::optional<pb::QuotaRecord> AwaitedQuota(const OperationContext& context, const Inode& home) {
+  const pb::InodeRecord& record = home.record;
+  if (!record.born_home() || record.tree() == home.id || record.entries() > 0 || record.spread())
+    return std::nullopt;
+  const pb::QuotaRecord known =
+      LoadQuota(context.txn, context.fs_id, MakeQuotaId(pb::QuotaId::DIRECTORY, home.id));
+  if (known.state() == pb::QuotaRecord::DELETING) return std::nullopt;
+  if (known.version() != 0) return known;
+  const pb::QuotaHead head = LoadQuotaHead(context.txn, context.fs_id);
+  const pb::DefaultQuota* rule = FindDefault(head, record.parent());
+  if (rule == nullptr || rule->by_owner()) return std::nullopt;
+  return QuotaOfHome(*rule, home);
 }
 
 // A home is often root's until it is handed over, and a quota would stop root everywhere. On Max
@@ -53,14 +76,10 @@ void ApplyDefaultQuota(OperationContext& context, const Inode& parent, Inode* ho
     return;
   const Transaction::Exemption exemption(context.txn);
   if (rule->by_owner()) return LimitOwner(context.txn, *rule, *home);
-  pb::QuotaRecord quota = RecordOfDefault(*rule);
-  quota.set_outer_tree(parent.record.tree());
+  if (IsSharded(home->fs)) return home->record.set_born_home(true);
+  pb::QuotaRecord quota = QuotaOfHome(*rule, *home);
   home->record.set_tree(home->id);
-  if (IsSharded(home->fs)) {
-    *home->record.mutable_first_quota() = std::move(quota);
-  } else {
-    StoreNewVersion(context.txn, home->fs, MakeQuotaId(pb::QuotaId::DIRECTORY, home->id), &quota);
-  }
+  StoreNewVersion(context.txn, home->fs, MakeQuotaId(pb::QuotaId::DIRECTORY, home->id), &quota);
 }
 
 void ApplyDefaultQuotaToOwner(OperationContext& context, const Inode& home) {
@@ -76,24 +95,21 @@ void ApplyDefaultQuotaToOwner(OperationContext& context, const Inode& home) {
 }
 
 bool AwaitsFirstQuota(const OperationContext& context, const Inode& directory) {
-  const pb::InodeRecord& record = directory.record;
-  if (!record.has_first_quota() || record.tree() != directory.id || record.entries() > 0)
-    return false;
-  const pb::QuotaId id = MakeQuotaId(pb::QuotaId::DIRECTORY, directory.id);
-  return LoadQuota(context.txn, context.fs_id, id).version() == 0;
+  return AwaitedQuota(context, directory).has_value();
 }
 
 pb::FsError RequireFirstQuota(OperationContext& context, Inode* directory) {
-  if (context.visit == nullptr || !AwaitsFirstQuota(context, *directory)) return pb::FS_OK;
-  const pb::QuotaRecord& quota = directory->record.first_quota();
-  if (LoadQuotaHead(context.txn, context.fs_id).quotas() >= kMaxQuotasOfRules) {
-    directory->record.set_tree(quota.outer_tree());  // other homes have taken the room
+  if (context.visit == nullptr) return pb::FS_OK;
+  const std::optional<pb::QuotaRecord> quota = AwaitedQuota(context, *directory);
+  if (!quota.has_value()) return pb::FS_OK;
+  if (quota->version() != 0) {
+    directory->record.set_tree(directory->id);
     return pb::FS_OK;
   }
   const pb::QuotaId id = MakeQuotaId(pb::QuotaId::DIRECTORY, directory->id);
   const pb::QuotaAccount account = LoadAccount(context.txn, context.fs_id, id, pb::QuotaRecord());
   context.visit->exceeded_quota.emplace(
-      id, Plus(SpentBy(account), MakeAmount(metering::kBlockBytes, 1)));
+      id, Plus(SpentBy(account), MakeAmount(2 * metering::kBlockBytes, 2)));  // with the home
   context.visit->first_record = quota;
   return pb::FS_DQUOT;
 }

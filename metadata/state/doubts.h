@@ -19,9 +19,9 @@
 
 namespace openefs::metadata {
 
-// A client that is running sends a request within its lease. One that is silent for so long has
-// lost its opens anyway.
-inline constexpr uint64_t kDoubtMs = 10ull * 60 * 1000;
+// A client that is running sends a request within its lease, which may last an hour. One that has
+// died must not hold the space of removed files for long.
+inline constexpr uint64_t kDoubtMs = 2ull * 60 * 60 * 1000;
 
 // Whether the client is of a kind that is known to reclaim, and has finished mounting.
 bool KnowsHowToReclaim(const OperationContext& context, const pb::ClientRecord& client);

@@ -41,8 +41,8 @@ void LabelMovedEntry(uint64_t cookie, Inode* directory, Inode* entry) {
 }
 
 pb::FsError CheckSameTree(const OperationContext& context, const Inode& a, const Inode& b) {
-  if (a.record.tree() == b.record.tree()) return pb::FS_OK;
   if (AwaitsFirstQuota(context, b)) return pb::FS_XDEV;
+  if (a.record.tree() == b.record.tree()) return pb::FS_OK;
   const FileSystemId fs = context.visit != nullptr ? context.fs_id : a.fs;
   const std::optional<InodeId> of_a = SettledTree(context.txn, fs, a.record.tree());
   const std::optional<InodeId> of_b = SettledTree(context.txn, fs, b.record.tree());

@@ -72,36 +72,36 @@ pb::Activity::Client Activity::Client::Finish() && {
 
 void Activity::Add(const std::string& address, const Outcome& outcome, int64_t now_ns) {
   const uint64_t metered = metering::MeteredBytes(outcome.io);
-  metered_bytes_ += metered;
   clients_[address].Add(outcome, metered, now_ns);
   if (users_.size() < kMostUsersOfWindow || users_.contains(outcome.uid))
     users_[outcome.uid].Add(outcome, metered, now_ns);
-  Sample(outcome.inode, metered);
-}
-
-// Reservoir sampling (Vitter's algorithm R).
-void Activity::Sample(uint64_t inode, uint64_t metered_bytes) {
   current_.set_requests(current_.requests() + 1);
-  const bool is_full = current_.samples_size() == kSamples;
-  const uint64_t place = random_.Next64() % current_.requests();
-  if (is_full && place >= kSamples) return;
-  pb::Activity::Sample* sample =
-      is_full ? current_.mutable_samples(static_cast<int>(place)) : current_.add_samples();
-  sample->set_inode(inode);
-  sample->set_metered_bytes(static_cast<uint32_t>(metered_bytes));
+  Draw(metered, kSamples, &current_, [&](pb::Activity::Sample& sample) {
+    sample.set_inode(outcome.inode);
+    sample.set_metered_bytes(static_cast<uint32_t>(metered));
+  });
 }
 
-// Each sample of the sum is a reservoir of one, so it is drawn evenly from the requests of both.
+// Weighted reservoir sampling with replacement. Each sample is a reservoir of one, which the new
+// bytes take with the probability of their share. Rounding at random makes that one draw for all.
+void Activity::Draw(uint64_t metered_bytes, int samples, pb::Activity* sum,
+                    absl::FunctionRef<void(pb::Activity::Sample&)> replace) {
+  sum->set_metered_bytes(sum->metered_bytes() + metered_bytes);
+  while (sum->samples_size() < samples) sum->add_samples();
+  const uint64_t all = sum->metered_bytes();
+  const uint64_t taken = (samples * metered_bytes + random_.Next64() % all) / all;
+  const uint64_t first = taken == 0 ? 0 : random_.Next64() % samples;
+  for (uint64_t i = first; i < first + taken; ++i)
+    replace(*sum->mutable_samples(static_cast<int>(i % samples)));
+}
+
 void Activity::Merge(const pb::Activity& part, int samples, pb::Activity* sum) {
   MergeClients(part.clients(), *sum->mutable_clients());
   MergeClients(part.users(), *sum->mutable_users());
   sum->set_requests(sum->requests() + part.requests());
-  while (sum->samples_size() < samples) sum->add_samples();
-  for (pb::Activity::Sample& sample : *sum->mutable_samples()) {
-    const uint64_t drawn = random_.Next64() % sum->requests();
-    if (drawn < part.requests())
-      sample = part.samples(static_cast<int>(drawn % part.samples().size()));
-  }
+  Draw(part.metered_bytes(), samples, sum, [&](pb::Activity::Sample& sample) {
+    sample = part.samples(static_cast<int>(random_.Next64() % part.samples().size()));
+  });
 }
 
 void Activity::Tick(int64_t now_ns) {
@@ -122,17 +122,16 @@ void Activity::Tick(int64_t now_ns) {
   const int64_t number = now_ns / kMinuteNs;
   minutes_.erase(minutes_.begin(), minutes_.lower_bound(number - kWholeMinutes));
   if (last_.requests() == 0) return;
-  Minute& minute = minutes_[number];
-  minute.metered_bytes += std::exchange(metered_bytes_, 0);
-  Merge(last_, kSamplesOfMinute, &minute.activity);
-  KeepBusiest(*minute.activity.mutable_clients());
-  KeepBusiest(*minute.activity.mutable_users());
+  pb::Activity& minute = minutes_[number];
+  Merge(last_, kSamplesOfMinute, &minute);
+  KeepBusiest(*minute.mutable_clients());
+  KeepBusiest(*minute.mutable_users());
 }
 
 // The time does not depend on the flow's age, so that the rates of all flows can be compared.
 pb::Activity Activity::Recent() {
   pb::Activity recent;
-  for (const auto& [number, minute] : minutes_) Merge(minute.activity, kSamples, &recent);
+  for (const auto& [number, minute] : minutes_) Merge(minute, kSamples, &recent);
   KeepBusiest(*recent.mutable_clients());
   KeepBusiest(*recent.mutable_users());
   recent.set_elapsed_ms(
@@ -141,8 +140,8 @@ pb::Activity Activity::Recent() {
 }
 
 uint64_t Activity::RecentBytes() const {
-  uint64_t bytes = metered_bytes_;
-  for (const auto& [number, minute] : minutes_) bytes += minute.metered_bytes;
+  uint64_t bytes = current_.metered_bytes();
+  for (const auto& [number, minute] : minutes_) bytes += minute.metered_bytes();
   return bytes;
 }
 

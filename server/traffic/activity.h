@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "common/metering/latency_buckets.h"
 #include "common/metering/request_cost.h"
 #include "common/random.h"
@@ -45,22 +46,18 @@ class Activity {
     pb::Activity::Client counts;
     metering::LatencyBuckets latencies;
   };
-  struct Minute {
-    pb::Activity activity;
-    uint64_t metered_bytes = 0;
-  };
 
-  void Sample(uint64_t inode, uint64_t metered_bytes);
+  void Draw(uint64_t metered_bytes, int samples, pb::Activity* sum,
+            absl::FunctionRef<void(pb::Activity::Sample&)> replace);
   void Merge(const pb::Activity& part, int samples, pb::Activity* sum);
 
   int64_t began_ns_;
   SeededRandom random_;
   absl::flat_hash_map<std::string, Client> clients_;  // by address
   absl::flat_hash_map<uint32_t, Client> users_;       // by uid
-  uint64_t metered_bytes_ = 0;
   pb::Activity current_;
   pb::Activity last_;
-  std::map<int64_t, Minute> minutes_;  // by number; only those with requests
+  std::map<int64_t, pb::Activity> minutes_;  // by number; only those with requests
 };
 
 }  // namespace openefs::traffic

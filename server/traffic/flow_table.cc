@@ -29,8 +29,7 @@ void FlowTable::Tell(pb::FrontEnd* front_end) {
   std::multimap<uint64_t, pb::Activity> busiest;
   for (const std::shared_ptr<Flow>& flow : All()) {
     pb::Activity activity = flow->LastActivity();
-    uint64_t bytes = 0;
-    for (const auto& client : activity.clients()) bytes += client.metered_bytes();
+    const uint64_t bytes = activity.metered_bytes();
     if (activity.requests() > 0) busiest.emplace(bytes, std::move(activity));
     if (busiest.size() > kMostTold) busiest.erase(busiest.begin());
   }

@@ -11,6 +11,9 @@ import subprocess
 import sys
 import uuid
 
+import boto3
+from botocore.exceptions import ClientError
+
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "cli"))
 dev = importlib.import_module("dev")
 
@@ -78,6 +81,20 @@ class Server:
                 return probe.connect_ex((self.address, self.port)) == 0
         self.gateway = self.daemon(*self.gateway_command)
         dev.wait(listens)
+
+    def create_bucket(self, name):
+        """Returns a client."""
+        os.environ.update(no_proxy=self.address, AWS_EC2_METADATA_DISABLED="true")
+        s3 = boto3.client("s3", endpoint_url=self.endpoint, verify=self.certificate, region_name="us-east-1",
+                          aws_access_key_id="test", aws_secret_access_key="secret")
+
+        def create():
+            try:
+                return s3.create_bucket(Bucket=name)
+            except ClientError:  # the server is still starting
+                return None
+        dev.wait(create)
+        return s3
 
 
 class Radosgw(Server):

@@ -113,7 +113,7 @@ class AuditTest(unittest.TestCase):
         self.assertEqual(base64.b64decode(odd["PathBytes"]), b"/\xff\x1b")
         self.assertRegex(self.must("fs", "audit", "files").stdout,
                          r"(?s)create +/\\xff\\x1b\n.*permissions +/a/kept \(0644 0:0 -> 0600 0:0\)")
-        for arguments, error in [(("--path", "/a/../b"), "`..`"), (("--uid", "me"), "Uid must"), (("--size-mib", "0"), "SizeMib must"),
+        for arguments, error in [(("--path", "/a/../b"), "`..`"), (("--uid", "me"), "user 'me' is not a numeric id"), (("--size-mib", "0"), "SizeMib must"),
                                  (("--enable", "--path", "/a"), "excludes"), (("--account", "111111111111"), "FileSystemNotFound"),
                                  (("--account", "111111111111", "--disable"), "FileSystemNotFound")]:
             self.assertIn(error, self.dev.run("fs", "audit", made["FileSystemId"], *arguments).stderr)

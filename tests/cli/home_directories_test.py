@@ -130,7 +130,7 @@ class UserGroups(Case):
         passwd = "\ufeff# people\r\n" + PASSWD.replace("\n", "\r\n") + "ann:x:1001:2000::/:\n\nalias:x:1002:3000::/:\nDOM\\é x:*:5:5::/:\n+::::::"
         group = groups(SENT, "ann, bob,,DOM\\é x,stranger") + "empty:x:9:\nlatin-1:x:2016:ann\nagain:x:2016:ann,alias"
         done = self.dev.run(*self.upload(group.encode().replace(b"latin", b"\xe4"), passwd=passwd))
-        self.assertEqual(done.stdout, "3 users in more than 16 groups: 1 added, 1 changed, 0 removed\n", done.stderr)
+        self.assertRegex(done.stdout, r"\Auploaded the names of .*\n3 users in more than 16 groups: 1 added, 1 changed, 0 removed\n\Z", done.stderr)
         self.assertIn("lacks 1 user with many groups, such as stranger", done.stderr)
         self.assertEqual(self.table(), {5: [5, *SENT], ANN: [*SENT, PROJECT], BOB: [*SENT, PROJECT, 3000]})
         self.assertEqual(self.table("--user", "5"), {5: [5, *SENT]})

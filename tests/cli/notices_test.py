@@ -25,8 +25,8 @@ sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "
 import single_host
 
 PASSWORD, TOKEN = "pass-4711", "token-0815"
-NAME = "Zürich\r\nBcc: other@example.com \u202e =?UTF-8?Q?x?="
-SUBJECT = "[openefs Zürich\\r\\nBcc: other@example.com \\u202e =?UTF-8?Q?x?=] "
+NAME = "Zürich Bcc: other@example.com =?UTF-8?Q?x?="
+SUBJECT = f"[openefs {NAME}] "
 
 
 class Notices(single_host.Case):

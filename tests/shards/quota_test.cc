@@ -1,6 +1,7 @@
 // Quotas over shards: lending and labelling while calls are lost, late and doubled, front-ends die
 // and shards migrate.
 #include <catch2/catch.hpp>
+#include <map>
 #include <set>
 
 #include "metadata/client/shards/quota_admin.h"
@@ -220,6 +221,20 @@ TEST_CASE("shards: a home in any shard has its limit and its border without a jo
     CHECK((quota->IsSettled() && quota->used.files() == 3));
   }
   CHECK(shards.size() == 4);
+
+  // Empty homes that leave their default keep nothing of it.
+  const auto check_plain = [&](const pb::FileRef& linked, const pb::FileRef& filled) {
+    CHECK(tree.Error(Link(library, linked, "library")) == pb::FS_OK);
+    for (const char* name : {"1", "2", "3", "4"}) tree.Must(Create(filled, name));
+    CHECK(!tree.Admin().Find(MakeQuotaId(pb::QuotaId::DIRECTORY, filled.inode()))->Exists());
+  };
+  std::map<std::string, pb::FileRef> homes;
+  for (const char* name : {"a", "b", "c", "d"}) homes[name] = tree.Must(Mkdir(tree.top, name));
+  for (const char* name : {"a", "b"})
+    REQUIRE(tree.Error(Rename(tree.top, name, root, name)) == pb::FS_OK);
+  check_plain(homes["a"], homes["b"]);
+  REQUIRE(tree.Admin().PutDefaults({}) == absl::OkStatus());
+  check_plain(homes["c"], homes["d"]);
   tree.cluster.Tend();
   CheckAtRest(tree.cluster);
 }

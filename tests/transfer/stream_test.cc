@@ -201,8 +201,10 @@ TEST_CASE("the work of a diff does not depend on the size of the file system") {
 TEST_CASE("every field of an inode is either in the stream or known to be local") {
   const std::set<std::string> local = {"archive_bytes",
                                        "awaits_relocation",
+                                       "born_home",
                                        "change",
                                        "data_generation",
+                                       "dead_bytes",
                                        "delegations",
                                        "ia_bytes",
                                        "idle_since_minute",

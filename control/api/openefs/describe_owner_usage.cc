@@ -51,8 +51,9 @@ ApiResult DescribeOwnerUsage(const efs::Call& call) {
   } else if (!position.ParseFromString(call.input.Bytes("Position"))) {
     return efs::BadRequest("Position must be one that DescribeOwnerUsage has returned.");
   }
-  const absl::Status counted =
-      ContinueOwnerCount(client, fs, call.services.clock, kOwnerCountStepMs, position, usage);
+  StopSignal signal;
+  const absl::Status counted = ContinueOwnerCount(client, fs, call.services.clock, signal,
+                                                  kOwnerCountStepMs, position, usage);
   if (!counted.ok()) return ErrorOf(counted);
   boost::json::object body = DescribeOwnerShares(call, usage);
   if (position.unread().empty()) return efs::Reply(200, std::move(body));

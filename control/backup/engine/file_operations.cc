@@ -25,7 +25,9 @@ absl::Status StatusOfFileError(pb::FsError error) {
     case pb::FS_NOSPC:
       return absl::ResourceExhaustedError("the destination is full");
     case pb::FS_DQUOT:
-      return absl::FailedPreconditionError("a quota of the destination is exceeded");
+      return absl::FailedPreconditionError(
+          "a quota of the destination is exceeded. Restored files also count against the quotas of "
+          "their owners; raise the limit, or restore to a new file system");
     case pb::FS_STALE:
       return absl::FailedPreconditionError("the destination was deleted during the restore");
     case pb::FS_DELAY:

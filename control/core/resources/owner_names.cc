@@ -64,13 +64,13 @@ absl::StatusOr<OwnerNames> ReadOwnerNames(metadata::RecordStore& records,
   return names;
 }
 
-absl::Status AddOwnerNames(metadata::RecordStore& records, const std::string& account,
-                           const OwnerNames& names) {
+absl::StatusOr<bool> AddOwnerNames(metadata::RecordStore& records, const std::string& account,
+                                   const OwnerNames& names) {
   OPENEFS_ASSIGN_OR_RETURN(const OwnerNames before, ReadOwnerNames(records, account));
   OwnerNames now = before;
   MergeOwnerNames(names.users, now.users);
   MergeOwnerNames(names.groups, now.groups);
-  if (now.users == before.users && now.groups == before.groups) return absl::OkStatus();
+  if (now.users == before.users && now.groups == before.groups) return false;
   const std::vector<pb::OwnerNames> parts = SplitOwnerNames(now);
   for (uint32_t part = 0; part < kOwnerNameParts; ++part) {
     OPENEFS_RETURN_IF_ERROR(Decide(records, [&](Draft& draft) {
@@ -80,7 +80,7 @@ absl::Status AddOwnerNames(metadata::RecordStore& records, const std::string& ac
       return true;
     }));
   }
-  return absl::OkStatus();
+  return true;
 }
 
 std::string OwnerNameFinder::Find(NamesById OwnerNames::*kind, uint32_t id) {

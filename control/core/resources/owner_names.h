@@ -26,8 +26,9 @@ absl::StatusOr<OwnerNames> ReadOwnerNames(metadata::RecordStore& records,
 
 // Earlier names stay, because files outlive their owners, unless another id has the name now. It
 // leaves out what is too long or not printable, and what exceeds about 100,000 names.
-absl::Status AddOwnerNames(metadata::RecordStore& records, const std::string& account,
-                           const OwnerNames& names);
+// False: nothing has changed.
+absl::StatusOr<bool> AddOwnerNames(metadata::RecordStore& records, const std::string& account,
+                                   const OwnerNames& names);
 
 // Reads only the records that it is asked about. A name that cannot be read is empty, as is one
 // that is not known.

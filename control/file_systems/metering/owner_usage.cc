@@ -1,8 +1,6 @@
 #include "control/file_systems/metering/owner_usage.h"
 
 #include <algorithm>
-#include <chrono>
-#include <thread>
 #include <vector>
 
 #include "common/assign_or_return.h"
@@ -55,27 +53,25 @@ absl::Status BeginOwnerCount(metadata::MetadataClient& client, FileSystemId fs,
 }
 
 absl::Status ContinueOwnerCount(metadata::MetadataClient& client, FileSystemId fs,
-                                const Clock& clock, int64_t duration_ms, pb::TreePosition& position,
-                                OwnerUsage& usage) {
+                                const Clock& clock, StopSignal& signal, int64_t duration_ms,
+                                pb::TreePosition& position, OwnerUsage& usage) {
   const int64_t end_ms = clock.MonotonicMs() + duration_ms;
   while (!position.unread().empty()) {
     const bool is_wide = position.unread_size() > kManyUnreadPages;
     const std::vector<DirectoryPage> pages =
         TakeUnreadPages(fs, is_wide ? 1 : kPagesAtOnce, position);
-    const int64_t began_ns = clock.MonotonicNs();
+    const int64_t began_ms = clock.MonotonicMs();
     OPENEFS_ASSIGN_OR_RETURN(
         const std::vector<pb::ReadDirResult> read,
         ReadDirectoryPages(client, pages, is_wide ? kSmallOwnerPageEntries : kOwnerPageEntries));
-    const std::chrono::nanoseconds took(clock.MonotonicNs() - began_ns);
+    const int64_t took_ms = clock.MonotonicMs() - began_ms;
     for (size_t i = 0; i < pages.size(); ++i) {
       if (const uint64_t cookie = CookieAfterPage(read[i]))
         AddUnreadPage(pages[i].directory(), cookie, position);
       for (const pb::ReadDirResult::Entry& entry : read[i].entries())
         CountForOwners(entry.attributes(), position, usage);
     }
-    std::this_thread::sleep_for(
-        std::min<std::chrono::nanoseconds>(took, std::chrono::milliseconds(duration_ms)));
-    if (clock.MonotonicMs() >= end_ms) break;
+    if (!signal.Sleep(std::min(took_ms, duration_ms)) || clock.MonotonicMs() >= end_ms) break;
   }
   return absl::OkStatus();
 }

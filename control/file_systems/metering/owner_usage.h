@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "common/clock.h"
+#include "common/stop_signal.h"
 #include "control/file_systems/metering/directory_pages.h"
 
 namespace openefs::control {
@@ -32,7 +33,7 @@ absl::Status BeginOwnerCount(metadata::MetadataClient& client, FileSystemId fs,
 // Counts on for about `duration_ms`, or until the position has no unread page. It rests after each
 // read for as long as that took, so it yields to a busy leader.
 absl::Status ContinueOwnerCount(metadata::MetadataClient& client, FileSystemId fs,
-                                const Clock& clock, int64_t duration_ms, pb::TreePosition& position,
-                                OwnerUsage& usage);
+                                const Clock& clock, StopSignal& signal, int64_t duration_ms,
+                                pb::TreePosition& position, OwnerUsage& usage);
 
 }  // namespace openefs::control

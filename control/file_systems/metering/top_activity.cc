@@ -142,12 +142,18 @@ std::vector<TopRow> TopDirectories(metadata::MetadataClient& client,
   Paths paths = FindPaths(client, SampledInodes(activities), kMostShardsOfPath);
   Ranking ranking;
   for (const pb::Activity& activity : activities) {
+    // Requests are drawn by their bytes, so a small one stands for more of its kind.
+    const auto weight = [](const auto& sample) {
+      return 1.0 / std::max(sample.metered_bytes(), 1u);
+    };
+    double weights = 0;
+    for (const pb::Activity::Sample& sample : activity.samples()) weights += weight(sample);
+    const double seconds = SecondsOf(activity);
     for (const pb::Activity::Sample& sample : activity.samples()) {
-      const double requests = activity.requests() / SecondsOf(activity) / activity.samples_size();
       TopRow& row =
           ranking.Row(activity.fs_id(), paths[KeyOf(activity.fs_id(), sample.inode())], "");
-      row.requests += requests;
-      row.metered_bytes += requests * sample.metered_bytes();
+      row.requests += activity.requests() / seconds * weight(sample) / weights;
+      row.metered_bytes += activity.metered_bytes() / seconds / activity.samples_size();
     }
   }
   return ranking.Busiest();

@@ -32,7 +32,7 @@ bool IsAtItsLimit(const QuotaSummary& quota) {
   const pb::QuotaAmount& limit = quota.record.limit();
   const pb::QuotaAmount left = Minus(limit, quota.used);
   return (limit.files() > 0 && left.files() <= 0) ||
-         (limit.bytes() > 0 && left.bytes() <= std::min<int64_t>(kMaxIoBytes, limit.bytes() / 20));
+         (limit.bytes() > 0 && left.bytes() <= std::min<int64_t>(kMaxIoBytes, limit.bytes() / 4));
 }
 
 QuotaLevel LevelOfQuota(const QuotaSummary& quota) {

@@ -143,7 +143,7 @@ TEST_CASE("too much at once, and keys that are none, are refused") {
   Records records;
   CHECK(records.Put("", 0, "x") == pb::FS_INVAL);
   CHECK(records.Put(std::string(513, 'k'), 0, "x") == pb::FS_INVAL);
-  CHECK(records.Put("k", 0, std::string((64 << 10) + 1, 'v')) == pb::FS_INVAL);
+  CHECK(records.Put("k", 0, std::string((1 << 20) + 1, 'v')) == pb::FS_INVAL);
   pb::Operation many;
   for (int i = 0; i < 65; ++i) {
     many.mutable_change_records()->add_changes()->set_key(std::to_string(i));

@@ -144,6 +144,18 @@ TEST_CASE("reclaim: a kept file that nobody reclaims goes with the doubt, and no
   world.RequireCleanStore();
 }
 
+TEST_CASE("reclaim: a snapshot with a kept file is not damaged") {
+  LocalOpenWorld world;
+  world.Crash();
+  REQUIRE(world.other.Last({PutRoot(), Remove("f")}).error() == pb::FS_OK);
+  pb::Operation snapshot;
+  snapshot.mutable_begin_snapshot()->set_uuid("1");
+  snapshot.mutable_begin_snapshot()->set_name("in-doubt");
+  world.MustRun({snapshot});
+  REQUIRE(world.Orphans() == 1);
+  world.RequireCleanStore();
+}
+
 TEST_CASE("reclaim: once no client is in doubt, a removed file goes at once") {
   LocalOpenWorld world;
   world.CrashAndWait();

@@ -63,4 +63,19 @@ TEST_CASE("a front-end tells for five minutes of users whose clients have gone")
   CHECK(after(120).recent_activity().empty());
 }
 
+TEST_CASE("a few large writes among many small requests get their share of the samples") {
+  Activity activity(0);
+  int64_t now_ns = 0;
+  for (int window = 0; window < 50; ++window) {
+    for (int i = 0; i < 200; ++i) {
+      Outcome outcome;
+      outcome.inode = i == 100 ? 7 : 8;
+      if (i == 100) outcome.io.message_bytes = outcome.io.written_bytes = 8 << 20;
+      activity.Add("10.0.0.1", outcome, now_ns);
+    }
+    activity.Tick(now_ns += 2'000'000'000);
+  }
+  CHECK(std::ranges::count(activity.Recent().samples(), 7u, &pb::Activity::Sample::inode) > 40);
+}
+
 }  // namespace openefs::traffic

@@ -90,9 +90,12 @@ TEST_CASE_METHOD(World, "no account reaches another's backups", "[backup]") {
     for (const auto& member : more) ours.emplace(member.key(), member.value());
   }
   ours["EncodedPath"] = "/";
+  Ok("PutBackupSchedule", {{"TimeOfDay", "02:30"}});
   caller.account = "210987654321";
+  CHECK(Ok("GetBackupSchedule", {}).at("TimeOfDay") == "05:00");
   for (const ApiAction& action : backup::AllActions()) {
     const std::string name = action.name;
+    if (name.ends_with("BackupSchedule")) continue;  // they name no resource
     if (name == "CreateBackupVault" || name == "CreateBackupPlan") continue;
     INFO(name);
     json::object members = ours;

@@ -75,9 +75,11 @@ TEST_CASE("owners are counted in steps, and each name of a file has its share") 
   const auto count = [&](const char* path) {
     pb::TreePosition position;
     OwnerUsage usage;
+    StopSignal signal;
     REQUIRE(BeginOwnerCount(groups, kFs, path, position, usage).ok());
     while (!position.unread().empty())
-      REQUIRE(ContinueOwnerCount(groups, kFs, *SystemClock::Get(), 0, position, usage).ok());
+      REQUIRE(
+          ContinueOwnerCount(groups, kFs, *SystemClock::Get(), signal, 0, position, usage).ok());
     return usage;
   };
   const OwnerUsage all = count("/");

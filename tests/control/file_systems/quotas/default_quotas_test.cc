@@ -106,6 +106,9 @@ TEST_CASE("quotas of rules stay in a file system that never had a rule") {
 
 TEST_CASE("status names the homes for whose quotas there is no room") {
   HomesWorld world;
+  // As when the shard has no room.
+  metadata::QuotaAdmin shard(&world.context.metadata, world.Record(world.id).fs_id());
+  REQUIRE(shard.PutDefaults({}).ok());
   world.AddHome("bob");
   std::vector<metadata::QuotaSummary> others(kMaxQuotasOfRules - 1);
   DefaultQuotaKeeper keeper(world.Record(world.id));

@@ -60,6 +60,11 @@ TEST_CASE("a limit on bytes is reached when a client's write no longer fits") {
   CHECK(users.Survey() == "almost");
   users.quotas[0].used.set_bytes((int64_t{10} << 30) - 600'000);
   CHECK(users.Survey() == "full");
+
+  FillingUsers small(1);
+  *small.quotas[0].record.mutable_limit() = MakeAmount(8 << 20, 0);
+  small.quotas[0].used.set_bytes((7 << 20) + 4'096);
+  CHECK(small.Survey() == "full");
 }
 
 TEST_CASE("all quotas of a file system fit one record, which names the one that came last") {

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "control/health/notices/message.h"
+
 namespace openefs::control {
 namespace {
 
@@ -35,6 +37,16 @@ TEST_CASE("notices: a success or a wrong clock ends the pause") {
   NoteDelivery({}, kSomeDayMs, ledger);
   CHECK(MayDeliver(ledger, kSomeDayMs));
   CHECK(ledger.error().empty());
+}
+
+TEST_CASE("controls in a stored name or in a directory's name stay text in a notice") {
+  const std::string name = "x\r\nBcc: other@example.com \xc2\x9b";
+  const Notice notice{"1", absl::UnixEpoch(), name, "host", {{"quotas/full", {"full", name}}}};
+  pb::NoticeSettings::Mail mail;
+  mail.add_to("ops@example.com");
+  CHECK_THAT(NoticeAsMail(notice, mail), !Catch::Contains("\nBcc"));
+  CHECK_THAT(NoticeAsJson(notice, "/"),
+             Catch::Contains(R"([openefs x\\r\\nBcc: other@example.com \\u009b] x\\r\\nBcc)"));
 }
 
 }  // namespace
