@@ -11,9 +11,7 @@ import re
 import sys
 import tempfile
 
-import boto3
 import kit
-from botocore.exceptions import ClientError
 from kit import lab
 from manual_commands_test import ManualCase, blocks, sections
 
@@ -86,16 +84,7 @@ class FromS3(ImportCase):
     def fill_bucket(self):
         self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         server = s3_servers.SeaweedFs(self, address=lab.NET + ".0.1")
-        os.environ.update(no_proxy=server.address, AWS_EC2_METADATA_DISABLED="true")
-        s3 = boto3.client("s3", endpoint_url=server.endpoint, verify=server.certificate, region_name="us-east-1",
-                          aws_access_key_id="test", aws_secret_access_key="secret")
-
-        def create():
-            try:
-                return s3.create_bucket(Bucket="photos")
-            except ClientError:  # the server is still starting
-                return None
-        kit.wait_for(create, "the bucket")
+        s3 = server.create_bucket("photos")
         sizes = {f"2026/{month}/{number}.jpg": 300 * number for month in range(1, 5) for number in range(25)}
         for name, size in (sizes | {"film é.mp4": 20 << 20, ".snapshot/hidden": 4}).items():
             data = random.Random(name).randbytes(size)

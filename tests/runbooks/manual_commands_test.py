@@ -76,7 +76,7 @@ class ManualCase(kit.Case):
         host = self.boot("disk1", "disk2", "backup", "safe", installs=False)
         host.copy(kit.package(), "/root/" + os.path.basename(kit.package()))
         with kit.inside(host.net):
-            mail = self.enterContext(receivers.MailServer(25))
+            mail = self.mail = self.enterContext(receivers.MailServer(25))
         commands = blocks(FIRST_SERVER, "On the server")
         said = self.run_all(host, commands)
         self.assertNotIn("warning:", said)
