@@ -159,7 +159,7 @@ class ConsoleOnThreeHosts(kit.Case, browser.BrowserTest):
         self.open_console()
 
         self.click("//a[normalize-space()='home']")
-        self.see("0", "[aria-labelledby=top] table:nth-of-type(2) tbody th")
+        self.see("user 0", "[aria-labelledby=top] table:nth-of-type(2) tbody th")
         self.look("overview")
         targets = json.loads(self.paste(self.host, "openefs mount-target list home --json"))
         self.fill_in("Delete the mount target " + targets[2]["IpAddress"])

@@ -44,9 +44,12 @@ function Progress({ users, all }) {
   return html`<p role="status"><${State} tone="busy">${text}<//></p>`;
 }
 
-const tableOf = (title, rows) => html`
+const AMOUNTS = [['Size', (row) => bytes(row.Bytes)], ['Files', (row) => count(row.Files)]];
+
+// A phone shows no headings, so each row says what it is.
+const tableOf = (kind, rows) => html`
   <${Table}
-    columns=${[[title, owner], ['Size', (row) => bytes(row.Bytes)], ['Files', (row) => count(row.Files)]]}
+    columns=${[['Owner', (row) => `${kind} ${owner(row)}`], ...AMOUNTS]}
     rows=${rows}
     keyOf=${(row) => row.Uid ?? row.Gid}
   />
@@ -69,7 +72,7 @@ export function Owners({ api, id }) {
       </form>
       <${Problem} error=${error} />
       ${busy && html`<${Progress} users=${users} all=${all} />`}
-      ${users.length > 0 && [tableOf('User', users), tableOf('Group', groups)]}
+      ${users.length > 0 && [tableOf('user', users), tableOf('group', groups)]}
       ${lacksNames && html`<p class="note"><code>openefs user-groups set</code> uploads the names.</p>`}
     <//>
   `;

@@ -23,7 +23,7 @@ const REQUESTS = [
   ['Waited', (one) => milliseconds(one.WaitedMicroseconds / 1000)],
 ];
 const CLIENTS = [['Client', clientOf], ...REQUESTS];
-const USERS = [['User', owner], ...REQUESTS];
+const USERS = [['User', (one) => `user ${owner(one)}`], ...REQUESTS];
 const DIRECTORIES = [
   ['Directory', (one) => (one.Path ? html`<span class="mono">${one.Path}</span>` : 'not known')],
   ...LOAD,
