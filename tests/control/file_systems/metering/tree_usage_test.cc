@@ -23,7 +23,8 @@ pb::Operation Make(pb::FileType type, const std::string& name) {
 TEST_CASE("a tree is measured page by page, and a file with two names counts once") {
   Groups groups;
   const auto run = [&](std::vector<pb::Operation> operations) {
-    REQUIRE(groups.namespaces.Run(std::move(operations)).error() == pb::FS_OK);
+    const pb::FsError error = groups.namespaces.Run(std::move(operations)).error();
+    REQUIRE(error == pb::FS_OK);
   };
   const auto measure = [&](const char* path, bool stop = false) {
     return MeasureTree(groups, kFs, path, [&] { return stop; });
@@ -57,7 +58,8 @@ TEST_CASE("a tree is measured page by page, and a file with two names counts onc
 TEST_CASE("owners are counted in steps, and each name of a file has its share") {
   Groups groups;
   const auto run = [&](std::vector<pb::Operation> operations) {
-    REQUIRE(groups.namespaces.Run(std::move(operations)).error() == pb::FS_OK);
+    const pb::FsError error = groups.namespaces.Run(std::move(operations)).error();
+    REQUIRE(error == pb::FS_OK);
   };
   run({PutRoot(), Make(pb::DIRECTORY, "wide")});
   for (int i = 0; i < 600; ++i) {
