@@ -53,7 +53,7 @@ function noAnswer() {
   throw new ApiError(0, 'NoAnswer', 'The server does not answer.');
 }
 
-const pause = (ms) => new Promise((done) => setTimeout(done, ms));
+export const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 
 const isXml = (response) => response.headers.get('content-type')?.startsWith('text/xml');
 

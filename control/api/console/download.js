@@ -1,4 +1,5 @@
 // Saves a file of a recovery point. Each request is signed, so the page fetches the file in ranges.
+import { pause } from './api.js';
 import { printable } from './format.js';
 import { Problem } from './parts.js';
 import { html, useEffect, useRef, useState } from './vendor/preact.js';
@@ -29,7 +30,7 @@ async function fetchFile(api, arn, file, goesOn) {
     } catch (error) {
       if (!error.isPassing || ++failures === TRIES) throw error;
       length = LEAST_RANGE;
-      await new Promise((done) => setTimeout(done, RETRY_MS * failures));
+      await pause(RETRY_MS * failures);
     }
   }
   return goesOn(file.Size) ? new Blob(parts, { type: 'application/octet-stream' }) : null;
