@@ -17,7 +17,7 @@ libraries=(
 packages=("${tools[@]}" "${libraries[@]}" libcli11-dev catch2)
 # What the tests with a real Linux client, with clients of the API and with a browser need besides.
 test_packages=(
-  user-mode-linux nfs-common iproute2 nftables tcpdump kmod git make fio rsync attr sqlite3 python3 python3-boto3 awscli stunnel4 openssl curl
+  user-mode-linux nfs-common iproute2 nftables tcpdump kmod git make fio rsync attr acl nfs4-acl-tools sqlite3 python3 python3-boto3 awscli stunnel4 openssl curl
   chromium chromium-driver python3-selenium python3-cbor2 python3-dnspython python3-grpcio python3-protobuf python3-yaml
   systemd procps libarchive-tools qemu-utils
 )
@@ -182,7 +182,7 @@ long_part() {  # PART [CTEST_ARGUMENT...]
   [[ " packages debian13 rocksdb arm64 " != *" $part "* ]] || install_missing debootstrap file
   [[ " damage promises " != *" $part "* ]] || install_missing btrfs-progs e2fsprogs
   [[ $part != runbooks ]] || install_missing dbus fpart rclone
-  [[ $part != guests ]] || install_missing acl nfs-kernel-server
+  [[ $part != guests ]] || install_missing nfs-kernel-server
   [[ " upgrade kubernetes packages " != *" $part "* ]] || install_missing 'clang-16 | clang (>= 1:16)'  # builds earlier releases
   [[ $part != s3 ]] || install_missing ceph-mon ceph-osd radosgw
   case $part in

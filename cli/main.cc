@@ -175,6 +175,15 @@ void AddQuotaCommands(CLI::App& app, int* exit_code) {
   AddQuotaDeleteCommand(*quota, exit_code);
 }
 
+void AddAclCommands(CLI::App& app, int* exit_code) {
+  CLI::App* acl =
+      app.add_subcommand("acl", "Read and set the access control lists of mounted files");
+  acl->require_subcommand(1);
+  AddAclGetCommand(*acl, exit_code);
+  AddAclSetCommand(*acl, exit_code);
+  AddAclRestoreCommand(*acl, exit_code);
+}
+
 void AddUserGroupsCommands(CLI::App& app, int* exit_code) {
   CLI::App* groups =
       app.add_subcommand("user-groups", "Let users be in more than the 16 groups that NFS carries");
@@ -281,6 +290,7 @@ int main(int argc, char** argv) {
   AddReplicationCommands(app, &exit_code);
   AddQuotaCommands(app, &exit_code);
   AddUserGroupsCommands(app, &exit_code);
+  AddAclCommands(app, &exit_code);
   AddImportCommands(app, &exit_code);
   AddNoticesCommands(app, &exit_code);
   AddKubernetesCommands(app, &exit_code);

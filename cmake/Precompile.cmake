@@ -21,7 +21,7 @@ set(OPENEFS_HEADERS_replication <proto/raft.pb.h> <replication/raft/raft.h>)
 set(OPENEFS_HEADERS_metadata_client <proto/metadata.pb.h> <proto/efs.pb.h>)
 set(OPENEFS_HEADERS_metadata <proto/records.pb.h> <metadata/state/context.h> <metadata/schema/keys.h>)
 set(OPENEFS_HEADERS_datastore <proto/datastore.pb.h> <common/buffer.h> <common/metrics/metrics.h>)
-set(OPENEFS_HEADERS_server <proto/metadata.pb.h> <datastore/client/blob_client.h> <server/xdr/xdr.h> <server/rpc/program.h>
+set(OPENEFS_HEADERS_server <proto/metadata.pb.h> <datastore/client/blob_client.h> <common/xdr/xdr.h> <server/rpc/program.h>
   <boost/asio/any_io_executor.hpp> <boost/asio/awaitable.hpp> <boost/asio/use_awaitable.hpp>)
 set(OPENEFS_HEADERS_control <proto/metadata.pb.h> <proto/efs.pb.h> <boost/json/value.hpp>
   <metadata/secrets/key_service.h> <metadata/client/record_store.h>)

@@ -260,6 +260,8 @@ inline constexpr uint32_t kRulesDefaultQuotas = 31;
 inline constexpr uint32_t kRulesDeadBytes = 31;
 // A record may be as large as a system's bundle of certificates.
 inline constexpr uint32_t kRulesLargeRecords = 31;
+// Files have access control lists, and inherit them (ops/namespace/acls.h).
+inline constexpr uint32_t kRulesAcls = 31;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesTwoDiskCommits;

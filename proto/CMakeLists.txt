@@ -4,7 +4,7 @@ set(protos backup.proto common.proto cluster.proto raft.proto records.proto meta
 list(APPEND protos snapshot_catalog.proto replication.proto)
 list(APPEND protos changes.proto reconciliation.proto restore.proto transfer.proto)
 list(APPEND protos audit.proto bucket.proto maintenance.proto file_audit.proto holders.proto inode_lease.proto notices.proto packing.proto quota.proto)
-list(APPEND protos home_directories.proto mirror.proto)
+list(APPEND protos acl.proto home_directories.proto mirror.proto)
 
 set(generated)
 foreach(name ${protos})

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/xdr/xdr.h"
+#include "common/xdr/xdr.h"
 
 namespace openefs::bench {
 

@@ -9,8 +9,8 @@
 
 #include "absl/status/status.h"
 #include "common/buffer.h"
+#include "common/xdr/xdr.h"
 #include "proto/nfs4.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::bench {
 

@@ -12,7 +12,7 @@
 #include "bench/generator/loop.h"
 #include "common/buffer.h"
 #include "common/task.h"
-#include "server/xdr/xdr.h"
+#include "common/xdr/xdr.h"
 
 namespace openefs::bench {
 

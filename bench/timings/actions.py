@@ -130,6 +130,7 @@ def own_actions(watch: Stopwatch) -> None:
             ("DescribeAccess", f"GET {at}/access"),
             ("PutAccess", f"PUT {at}/access", {"ReadOnly": False}),
             ("PutDeletionProtection", f"PUT {at}/deletion-protection", {"DeletionProtection": False}),
+            ("PutAcls", f"PUT {at}/acls", {"Acls": True}),
             ("PutSourcePorts", f"PUT {at}/source-ports", {"SourcePorts": "any"}),
             ("PutFileAudit", f"PUT {at}/file-audit", {"Enabled": True}),
             ("ListFileEvents", f"GET {at}/file-events"),

@@ -14,7 +14,7 @@ from stopwatch import LIMIT_S, Stopwatch
 
 _EXCUSED = {
     "it runs until it is stopped": "dev, metadata, datanode, frontend, control, relay, csi controller, csi node, bench",
-    "it works on a client's mounts": "mount, import set-modes, import check-modes",
+    "it works on a client's mounts": "mount, acl get, acl set, acl restore, import set-modes, import check-modes",
     "it needs Kubernetes":
         "kubernetes set-up, kubernetes prepare-pod, kubernetes agent, kubernetes check-unused, kubernetes remove-old-stores",
     "it needs installed hosts":

@@ -28,6 +28,7 @@
 #include "control/backup/service/series.h"
 #include "control/health/status/phrases.h"
 #include "host/connection/find_root_key.h"
+#include "metadata/contract/change_rows.h"
 
 namespace openefs::cli {
 namespace {
@@ -118,7 +119,8 @@ absl::StatusOr<OpenedPoints> OpenPointsInCluster(const BrowseOptions& options, b
   return opened;
 }
 
-std::string SymbolicMode(const pb::InodeRecord& record) {
+std::string SymbolicMode(pb::InodeRecord record) {
+  metadata::RestoreMask(&record);
   constexpr char kTypeLetters[] = "?-dlpsbc";
   static_assert(sizeof(kTypeLetters) == pb::FileType_ARRAYSIZE + 1);
   std::string text = "rwxrwxrwx";
@@ -128,7 +130,8 @@ std::string SymbolicMode(const pb::InodeRecord& record) {
   if ((record.mode() & S_ISUID) != 0) text[2] = text[2] == 'x' ? 's' : 'S';
   if ((record.mode() & S_ISGID) != 0) text[5] = text[5] == 'x' ? 's' : 'S';
   if ((record.mode() & S_ISVTX) != 0) text[8] = text[8] == 'x' ? 't' : 'T';
-  return kTypeLetters[record.type()] + text;
+  return kTypeLetters[record.type()] + text +
+         (record.has_acl() || record.has_default_acl() ? "+" : "");
 }
 
 }  // namespace
@@ -193,7 +196,7 @@ std::string ListedFileLine(const control::ListedFile& file) {
   const pb::InodeRecord& record = *file.record;
   const absl::Time modified = absl::FromUnixSeconds(record.mtime().seconds());
   return absl::StrFormat(
-      "%s %5d %5d %12s %s %s%s", SymbolicMode(record), record.uid(), record.gid(),
+      "%-11s%5d %5d %12s %s %s%s", SymbolicMode(record), record.uid(), record.gid(),
       record.type() == pb::REGULAR ? absl::StrCat(record.size()) : "-",
       absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", modified, absl::UTCTimeZone()), file.path,
       record.type() == pb::SYMLINK ? " -> " + record.symlink_target() : "");

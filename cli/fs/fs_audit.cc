@@ -38,8 +38,9 @@ std::string EventTextOf(const boost::json::value& event, const std::string& memb
 }
 
 std::string PermissionsText(const boost::json::value& permissions) {
+  const std::string list = TextOf(permissions, "Acl");
   return absl::StrCat(TextOf(permissions, "Mode"), " ", TextOf(permissions, "Uid"), ":",
-                      TextOf(permissions, "Gid"));
+                      TextOf(permissions, "Gid"), list.empty() ? "" : " ", list);
 }
 
 std::string FileEventSubject(const boost::json::value& event) {

@@ -86,6 +86,7 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
   SafePrintf("access  %s\n", access);
   OPENEFS_ASSIGN_OR_RETURN(const pb::EfsFileSystem record, calls.ReadFileSystem(*id));
   SafePrintf("ports   %s\n", metadata::SummarizeSourcePorts(record));
+  SafePrintf("acls    %s\n", file_system.contains("Acls") ? "on" : "off");
   SafePrintf("backup  %s\n", BackupPolicyText(record));
   if (file_system.contains("Copy")) SafePrintf("copy    %s\n", CopyText(file_system.at("Copy")));
   if (file_system.contains("DeletionProtection")) std::puts("deletion protection is on");

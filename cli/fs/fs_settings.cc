@@ -69,6 +69,11 @@ void AddFsSettingsOptions(CLI::App& command, FsSettings* settings) {
                   "Give users in more than 16 groups those of `openefs user-groups set`")
       ->check(CLI::IsMember({"on", "off"}));
   command
+      .add_option("--acls", settings->acls,
+                  "Let clients read and set ACLs, from their next mount on. Stored ACLs always "
+                  "apply (default: on)")
+      ->check(CLI::IsMember({"on", "off"}));
+  command
       .add_option("--source-ports", settings->source_ports,
                   "Ports that clients without an access key may connect from. With any, every "
                   "account on a client can claim any uid (default: privileged, below 1024)")
@@ -133,6 +138,11 @@ absl::Status ApplyUserGroups(EfsCalls& calls, const std::string& id, const FsSet
   const bool enabled = settings.user_groups == "on";
   return calls.Call("PutFileSystemUserGroups", {{"FileSystemId", id}, {"Enabled", enabled}})
       .status();
+}
+
+absl::Status ApplyAcls(EfsCalls& calls, const std::string& id, const FsSettings& settings) {
+  if (settings.acls.empty()) return absl::OkStatus();
+  return calls.Call("PutAcls", {{"FileSystemId", id}, {"Acls", settings.acls == "on"}}).status();
 }
 
 absl::Status ApplySourcePorts(EfsCalls& calls, const std::string& id, const FsSettings& settings) {

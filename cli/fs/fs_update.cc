@@ -84,6 +84,7 @@ absl::Status Change(EfsCalls& calls, control::Draft& draft, const UpdateFsOption
   OPENEFS_RETURN_IF_ERROR(ApplyLimits(calls, id, settings, options.owner));
   OPENEFS_RETURN_IF_ERROR(ApplyDeletionProtection(calls, id, settings));
   OPENEFS_RETURN_IF_ERROR(ApplyUserGroups(calls, id, settings));
+  OPENEFS_RETURN_IF_ERROR(ApplyAcls(calls, id, settings));
   OPENEFS_RETURN_IF_ERROR(ApplySourcePorts(calls, id, settings));
   if (options.undelete) OPENEFS_RETURN_IF_ERROR(UndeleteVolume(calls, id));
   if (options.name.has_value()) OPENEFS_RETURN_IF_ERROR(Rename(calls, id, *options.name));
@@ -105,6 +106,8 @@ absl::Status Update(EfsCalls& calls, const UpdateFsOptions& options) {
       calls.Atomically([&](control::Draft& draft) { return Change(calls, draft, options, *id); }));
   OPENEFS_RETURN_IF_ERROR(control::FinishRestricting(calls.records(), *id, options.restrictions));
   if (!options.restrictions.empty()) OPENEFS_RETURN_IF_ERROR(ReportAccess(calls, options, *id));
+  if (options.settings.acls == "on")
+    PrintNotice("Clients see ACLs once they have mounted it again.");
   if (options.new_data_key)
     SafePrintf("re-encrypting %s; for progress run: openefs fs describe %s\n", *id, *id);
   return absl::OkStatus();

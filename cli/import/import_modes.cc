@@ -1,6 +1,5 @@
 // `openefs import set-modes` and `check-modes`. A tree is copied with modes that admit only the
-// owners. These commands then give each file the widest mode that its source's ACL allows, and
-// check that.
+// owners. These commands then give each file the mode and the ACLs of its source, and check that.
 #include <fcntl.h>
 #include <sys/stat.h>
 
@@ -11,16 +10,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "cli/import/source_acls.h"
-#include "cli/import/tree_pair.h"
+#include "cli/acl/acl_files.h"
+#include "cli/acl/tree_walk.h"
 #include "cli/input/command.h"
-#include "cli/output/notice.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
+#include "common/acl/file_acls.h"
+#include "common/acl/text.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/health/status/phrases.h"
-#include "control/web/object_store/descriptor.h"
 
 namespace openefs::cli {
 namespace {
@@ -40,43 +39,36 @@ const char* DifferenceOf(const struct stat& source, const struct stat& copy) {
   return is_same || !S_ISREG(source.st_mode) ? nullptr : "size or time";
 }
 
+// As far as NFSv4 shows them.
+acl::Acls EffectiveAcls(const acl::Acls& acls) {
+  return {acl::Effective(acls.access), acl::Effective(acls.defaults)};
+}
+
 // Any thread.
 class ImportedModes {
  public:
-  explicit ImportedModes(const ImportOptions& options)
-      : options_(options), acls_(options.assume_no_acls) {}
+  explicit ImportedModes(const ImportOptions& options) : options_(options) {}
 
   absl::Status Run() {
     const TreeVisitor visitor = {
-        .visit = [this](const TreeEntry& entry) { Note(entry.path, Visit(entry)); },
+        .visit = [this](const TreeEntry& entry) { faults_.Note(entry.path, Visit(entry)); },
         .visit_roots = [this](const TreeEntry& entry) { return VisitRoots(entry); },
-        .fail = [this](const std::string& path, const absl::Status& why) { Note(path, why); }};
-    OPENEFS_RETURN_IF_ERROR(WalkTreePair(options_.source, options_.copy, visitor));
-    if (options_.sets) {
-      SafePrintf("%s, of which %d had an ACL and %d were narrowed\n",
-                 control::Counted(files_, "file"), with_acls_.load(), narrowed_.load());
-    }
-    if (faults_ == 0) return absl::OkStatus();
-    return absl::FailedPreconditionError(absl::StrCat(
-        control::Counted(faults_, "file"),
-        options_.sets
-            ? " did not get a mode; remove the cause, and repeat the copy and this command"
-            : " did not pass the check"));
+        .fail = std::bind_front(&FileFaults::Note, &faults_)};
+    OPENEFS_RETURN_IF_ERROR(WalkTree(options_.source, options_.copy, visitor));
+    if (!options_.sets) return faults_.Sum("did not pass the check");
+    SafePrintf("%s, of which %d have an ACL and %d were narrowed\n",
+               control::Counted(files_, "file"), with_acls_.load(), narrowed_.load());
+    return faults_.Sum(
+        "did not get the source's permissions; remove the cause, and repeat the copy and this "
+        "command");
   }
 
  private:
-  void Note(const std::string& path, const absl::Status& status) {
-    if (status.ok()) return;
-    ++faults_;
-    PrintNotice(absl::StrCat(path, ": ", status.message()));
-  }
-
   absl::Status VisitRoots(const TreeEntry& roots) {
-    struct stat source = {};
+    OPENEFS_ASSIGN_OR_RETURN(const HeldFile top, HoldFile(AT_FDCWD, roots.source));
+    const struct stat& source = top.info;
     struct stat copy = {};
-    if (::stat(roots.source.c_str(), &source) != 0 || ::stat(roots.copy.c_str(), &copy) != 0) {
-      return absl::ErrnoToStatus(errno, roots.source);
-    }
+    if (::stat(roots.copy.c_str(), &copy) != 0) return absl::ErrnoToStatus(errno, options_.copy);
     if (source.st_dev == copy.st_dev && source.st_ino == copy.st_ino) {
       return absl::InvalidArgumentError("the source and the copy are the same directory");
     }
@@ -87,59 +79,78 @@ class ImportedModes {
                                                      options_.copy, " is not; name the source ",
                                                      "first, or repeat the copy"));
     }
-    if (const absl::Status shown = acls_.ModeOf(roots.source, source).status(); !shown.ok()) {
+    if (const absl::Status shown = ReadSource(top).status(); !shown.ok()) {
       return {shown.code(), absl::StrCat(options_.source, ": ", shown.message())};
     }
-    Note(roots.path, Visit(roots));
+    faults_.Note(roots.path, Visit(roots));
     return absl::OkStatus();
+  }
+
+  absl::StatusOr<acl::Translation> ReadSource(const HeldFile& source) {
+    absl::StatusOr<acl::Translation> read = acls_.Read(source.fd());
+    if (!absl::IsUnimplemented(read.status())) return read;
+    if (options_.assume_no_acls) return acl::Translation{{acl::AclOfMode(source.info.st_mode)}};
+    return absl::FailedPreconditionError(
+        "its file system shows no ACLs, so its modes may allow more than it does. Mount it so that "
+        "it shows them; if it has none, as EFS, add --assume-no-acls");
   }
 
   absl::Status Visit(const TreeEntry& entry) {
-    struct stat source = {};
-    if (::lstat(entry.source.c_str(), &source) != 0) {
-      return absl::ErrnoToStatus(errno, "in the source");
-    }
-    if (S_ISLNK(source.st_mode)) return absl::OkStatus();
+    const absl::StatusOr<HeldFile> source = HoldFile(AT_FDCWD, entry.source);
+    if (!source.ok()) return In("the source", source.status());
+    if (source->IsLink()) return absl::OkStatus();
     ++files_;
-    OPENEFS_ASSIGN_OR_RETURN(const acl::ModeOfAcl wanted, acls_.ModeOf(entry.source, source));
-    // By a descriptor, the file that is compared is the one that gets the mode.
-    const control::FileDescriptor file(::open(entry.copy.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
-    struct stat copy = {};
-    if (!file.valid() || ::fstat(file.get(), &copy) != 0) {
-      return absl::ErrnoToStatus(errno, "in the copy");
-    }
-    const uint32_t mode = copy.st_mode & ALLPERMS;
-    if (!options_.sets && mode != wanted.mode) {
-      return absl::FailedPreconditionError(
-          absl::StrFormat("its mode is %04o, and should be %04o", mode, wanted.mode));
-    }
-    if (const char* const difference = DifferenceOf(source, copy)) {
+    OPENEFS_ASSIGN_OR_RETURN(const acl::Translation wanted, ReadSource(*source));
+    const absl::StatusOr<HeldFile> copy = HoldFile(AT_FDCWD, entry.copy);
+    if (!copy.ok()) return In("the copy", copy.status());
+    if (const char* const difference = DifferenceOf(source->info, copy->info)) {
       return absl::FailedPreconditionError(absl::StrCat("the copy has another ", difference));
     }
-    if (!options_.sets) return absl::OkStatus();
-    const std::string path = absl::StrCat("/proc/self/fd/", file.get());
-    if (mode != wanted.mode && ::chmod(path.c_str(), wanted.mode) != 0) {
-      return absl::ErrnoToStatus(errno, "cannot set its mode");
-    }
-    ReportAcl(entry.path, source.st_mode & ALLPERMS, wanted);
-    return absl::OkStatus();
+    const uint32_t special_bits = source->info.st_mode & acl::kSpecialBits;
+    const absl::Status status = options_.sets ? Set(*copy, wanted.acls, special_bits)
+                                              : Check(*copy, wanted.acls, special_bits);
+    if (!status.ok() || !options_.sets) return WithAclAdvice(In("the copy", status));
+    with_acls_ += wanted.acls.IsExtended() ? 1 : 0;
+    if (wanted.loss == nullptr) return status;
+    ++narrowed_;
+    SafePrintf("%s: narrowed, because %s\n", entry.path, wanted.loss);
+    return status;
   }
 
-  void ReportAcl(const std::string& path, uint32_t shown, const acl::ModeOfAcl& wanted) {
-    const bool is_narrowed = wanted.mode != shown;
-    if (!is_narrowed && !wanted.has_names && !wanted.is_inherited) return;
-    ++with_acls_;
-    narrowed_ += is_narrowed ? 1 : 0;
-    SafePrintf("%04o -> %04o  %s  %s\n", shown, wanted.mode,
-               wanted.is_inherited ? "default ACL" : "ACL        ", path);
+  // Writing the lists also removes what the copy has inherited from its directory.
+  absl::Status Set(const HeldFile& copy, const acl::Acls& wanted, uint32_t special_bits) {
+    const absl::Status written = acls_.Write(copy.fd(), wanted);
+    if (written.ok()) return SetFileMode(copy, special_bits | acl::ModeOf(wanted.access));
+    if (!absl::IsUnimplemented(written)) return written;
+    const uint32_t narrowed = acl::NarrowedMode(wanted.access, copy.info.st_uid, copy.info.st_gid);
+    OPENEFS_RETURN_IF_ERROR(SetFileMode(copy, special_bits | narrowed));
+    return wanted.IsExtended() ? written : absl::OkStatus();
+  }
+
+  absl::Status Check(const HeldFile& copy, const acl::Acls& wanted, uint32_t special_bits) {
+    const absl::StatusOr<acl::Translation> found = acls_.Read(copy.fd());
+    if (!found.ok() && (wanted.IsExtended() || !absl::IsUnimplemented(found.status())))
+      return found.status();
+    const uint32_t mode = copy.info.st_mode & ALLPERMS;
+    if (const uint32_t right = special_bits | acl::ModeOf(wanted.access); mode != right) {
+      return absl::FailedPreconditionError(
+          absl::StrFormat("its mode is %04o, and should be %04o", mode, right));
+    }
+    if (!found.ok() || EffectiveAcls(found->acls) == EffectiveAcls(wanted)) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat("its ACL is ", acl::ShortText(found->acls),
+                                                      ", and should be ", acl::ShortText(wanted)));
+  }
+
+  static absl::Status In(const char* tree, const absl::Status& status) {
+    return {status.code(), absl::StrCat("in ", tree, ": ", status.message())};
   }
 
   const ImportOptions& options_;
-  SourceAcls acls_;
+  acl::FileAcls acls_;
+  FileFaults faults_;
   std::atomic<uint64_t> files_ = 0;
   std::atomic<uint64_t> with_acls_ = 0;
   std::atomic<uint64_t> narrowed_ = 0;
-  std::atomic<uint64_t> faults_ = 0;
 };
 
 void AddModesCommand(CLI::App& command, bool sets, int* exit_code) {
@@ -165,11 +176,11 @@ void AddImportCommands(CLI::App& app, int* exit_code) {
   CLI::App* commands = app.add_subcommand("import", "Finish a copy from another file system");
   commands->require_subcommand(1);
   AddModesCommand(*commands->add_subcommand(
-                      "set-modes", "Give each copied file the widest mode that its source allows"),
+                      "set-modes", "Give each copied file the mode and ACLs of its source"),
                   true, exit_code);
-  AddModesCommand(
-      *commands->add_subcommand("check-modes", "Name each copied file that has another mode"),
-      false, exit_code);
+  AddModesCommand(*commands->add_subcommand("check-modes",
+                                            "Name each copied file that has another mode or ACL"),
+                  false, exit_code);
 }
 
 }  // namespace openefs::cli

@@ -109,6 +109,10 @@ void AddUserGroupsListCommand(CLI::App& user_groups, int* exit_code);
 
 void AddImportCommands(CLI::App& app, int* exit_code);
 
+void AddAclGetCommand(CLI::App& acl, int* exit_code);
+void AddAclSetCommand(CLI::App& acl, int* exit_code);
+void AddAclRestoreCommand(CLI::App& acl, int* exit_code);
+
 void AddAccessPointCreateCommand(CLI::App& access_point, int* exit_code);
 void AddAccessPointListCommand(CLI::App& access_point, int* exit_code);
 void AddAccessPointUpdateCommand(CLI::App& access_point, int* exit_code);

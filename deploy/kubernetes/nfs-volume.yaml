@@ -7,7 +7,7 @@ spec:
   capacity: {storage: 1Gi}  # required, but not enforced
   accessModes: [ReadWriteMany]
   persistentVolumeReclaimPolicy: Retain
-  mountOptions: [vers=4.1, rsize=1048576, wsize=1048576, hard, timeo=600, retrans=2]
+  mountOptions: [vers=4.2, rsize=1048576, wsize=1048576, hard, timeo=600, retrans=2]
   nfs:
     server: fs-0123456789abcdef0.efs.us-east-1.amazonaws.com
     path: /

@@ -14,7 +14,7 @@ std::string MountLine(const std::string& address, int port, bool tls, const std:
   const bool has_brackets = absl::StrContains(address, ':');
   const std::string source = has_brackets ? "'[" + address + "]:/'" : address + ":/";
   return absl::StrCat(
-      "mount -t nfs4 -o vers=4.1,proto=", has_brackets || needs_ipv6 ? "tcp6" : "tcp",
+      "mount -t nfs4 -o vers=4.2,proto=", has_brackets || needs_ipv6 ? "tcp6" : "tcp",
       ",port=", port, ",rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2,", "X-mount.mkdir",
       tls ? ",xprtsec=tls " : " ", source, " /mnt/efs/", directory);
 }

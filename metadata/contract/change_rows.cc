@@ -4,6 +4,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "common/acl/stored.h"
 #include "common/limits.h"
 #include "common/return_if_error.h"
 #include "common/shards.h"
@@ -111,6 +112,7 @@ RowFault FaultOfStreamedInode(FileSystemId shard, InodeId id, const std::string&
   const pb::FileType type = record.type();
   if (type == pb::FILE_TYPE_NONE || !pb::FileType_IsValid(type)) return "an unknown file type";
   if (record.mode() > kAllModeBits) return "an invalid mode";
+  if (!HasValidAcls(record)) return "an invalid ACL";
   for (const auto* time : {&record.atime(), &record.mtime(), &record.ctime(), &record.btime()})
     if (time->nanoseconds() >= kSecondNs) return "an invalid time";
   if (record.size() > kMaxFileBytes || record.data_bytes() > kMaxFileBytes)
@@ -216,6 +218,13 @@ pb::InodeRecord PortableInode(InodeId id, const pb::InodeRecord& record) {
   // The root keeps its generation, so that mounts survive whatever arrives.
   if (WholeDirectory(id) != kRootInode) portable.set_generation(record.generation());
   portable.set_mode(record.mode());
+  acl::CopyAcls(record, &portable);
+  if (record.has_acl()) {
+    const acl::Acl access = acl::FromStored(record.acl(), record.mode());
+    portable.mutable_acl()->set_mode(acl::ModeOf(access));
+    portable.set_mode((record.mode() & ~acl::kPermissionBits) |
+                      acl::NarrowedMode(access, record.uid(), record.gid()));
+  }
   portable.set_nlink(record.nlink());
   portable.set_uid(record.uid());
   portable.set_gid(record.gid());
@@ -241,6 +250,25 @@ pb::InodeRecord PortableInode(InodeId id, const pb::InodeRecord& record) {
   portable.set_tree(record.tree());
   portable.set_unlabelled_from(record.unlabelled_from());
   return portable;
+}
+
+void RestoreMask(pb::InodeRecord* portable) {
+  if (portable->acl().has_mode()) acl::SetAccessAcl(portable->acl(), portable);
+}
+
+bool HasValidAcls(const pb::InodeRecord& record) {
+  if (record.has_acl() && (record.type() == pb::SYMLINK || !record.acl().has_group() ||
+                           !acl::IsWellFormed(record.acl())))
+    return false;
+  return !record.has_default_acl() ||
+         (record.type() == pb::DIRECTORY && record.default_acl().has_mode() &&
+          acl::IsWellFormed(record.default_acl()));
+}
+
+bool BringsAcls(const pb::ChangeRow& row) {
+  pb::InodeRecord record;
+  return row.key().starts_with(static_cast<char>(ChangeTag::kInode)) &&
+         record.ParseFromString(row.value()) && (record.has_acl() || record.has_default_acl());
 }
 
 absl::Status InvalidChange(absl::string_view key, absl::string_view fault) {

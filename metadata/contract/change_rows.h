@@ -49,6 +49,12 @@ pb::QuotaId QuotaOfChangeKey(absl::string_view key);
 
 // The fields that a stream carries. All others belong to the file system that stores the inode.
 pb::InodeRecord PortableInode(InodeId id, const pb::InodeRecord& record);
+// A stream narrows the mode of a file with an ACL. This gives it the true one again.
+void RestoreMask(pb::InodeRecord* portable);
+
+bool HasValidAcls(const pb::InodeRecord& record);
+// Whether it is an inode with an ACL of either kind.
+bool BringsAcls(const pb::ChangeRow& row);
 
 // Any bytes can be a cursor, but not more than a key has.
 bool IsChangeCursor(absl::string_view cursor);

@@ -28,6 +28,7 @@ inline constexpr Feature kRefusingSourcePorts = {kRulesSourcePorts,
 inline constexpr Feature kMountTargetsOfCopies = {kRulesTwoDiskCommits,
                                                   "A copy or restore with mount targets"};
 inline constexpr Feature kLargeCaFiles = {kRulesLargeRecords, "A CA file of over 60 KB"};
+inline constexpr Feature kStoringAcls = {kRulesAcls, "Storing ACLs"};
 
 // `reached` is the system group's feature version. FAILED_PRECONDITION: it is too old, and the
 // message tells users what to do.

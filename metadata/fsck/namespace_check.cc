@@ -9,6 +9,7 @@
 #include "common/limits.h"
 #include "common/metering/storage.h"
 #include "common/shards.h"
+#include "metadata/contract/change_rows.h"
 #include "metadata/fsck/link_check.h"
 #include "metadata/fsck/reachability.h"
 #include "metadata/fsck/row_form.h"
@@ -233,6 +234,7 @@ void NamespaceCheck::CheckOne(InodeId inode) {
     Problem(inode, "has ", counted.xattrs, " extended attributes of ", counted.xattr_bytes,
             " bytes, its record says ", record->xattr_count(), " of ", record->xattr_bytes());
   }
+  if (!HasValidAcls(*record) || record->acl().has_mode()) Problem(inode, "has an invalid ACL");
   if (record->type() == pb::DIRECTORY) {
     CheckDirectory(inode, *record, counted);
   } else {

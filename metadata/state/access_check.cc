@@ -66,6 +66,9 @@ bool MayBeUnregistered(const OperationContext& context, const pb::Stateid& state
 void AddGrounds(const pb::OpenGrounds& grounds, pb::StateRecord* open) {
   if (grounds.as_superuser()) open->set_as_superuser(true);
   if (!grounds.has_as_member_of()) return;
+  // By an ACL, reading and writing may rest on different groups.
+  if (open->has_as_member_of() && open->as_member_of() != grounds.as_member_of())
+    open->set_unchecked(true);
   open->set_as_member_of(grounds.as_member_of());
   if (!open->counted()) open->set_opened_by(grounds.opened_by());
 }

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/match.h"
+#include "common/acl/stored.h"
 #include "common/shards.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
@@ -125,6 +126,7 @@ void RememberPermissions(OperationContext& context, const Inode& inode) {
   former.set_mode(inode.record.mode());
   former.set_uid(inode.record.uid());
   former.set_gid(inode.record.gid());
+  acl::CopyAccessAcl(inode.record, &former);
   context.txn.PutRecord(keys::LostOpens(inode.fs, BlockOf(inode.id)), *lost);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/acl/stored.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/client_instance.h"
 #include "metadata/state/file_audit_table.h"
@@ -53,7 +54,12 @@ void AuditEntry(OperationContext& context, pb::FileAuditEvent::Kind kind, Audite
   if (context.audit == nullptr) return;
   const Transaction::Exemption exemption(context.txn);
   pb::FileAuditEvent event = EventOfEntry(context, kind, entry);
-  if (kind == pb::FileAuditEvent::CREATE) *event.mutable_permissions() = PermissionsOf(*entry.file);
+  if (kind == pb::FileAuditEvent::CREATE) {
+    *event.mutable_permissions() = PermissionsOf(*entry.file);
+    // Inherited lists would fill the log with copies.
+    event.mutable_permissions()->clear_acl();
+    event.mutable_permissions()->clear_default_acl();
+  }
   AppendFileAuditEvent(context, std::move(event));
 }
 
@@ -78,6 +84,7 @@ pb::FileAuditEvent::Permissions PermissionsOf(const Inode& file) {
   permissions.set_mode(file.record.mode());
   permissions.set_uid(file.record.uid());
   permissions.set_gid(file.record.gid());
+  acl::CopyAcls(file.record, &permissions);
   return permissions;
 }
 
@@ -85,7 +92,7 @@ void AuditPermissions(OperationContext& context, const pb::FileAuditEvent::Permi
                       const Inode& file) {
   const pb::InodeRecord& now = file.record;
   if (context.audit == nullptr ||
-      (now.mode() == before.mode() && now.uid() == before.uid() && now.gid() == before.gid()))
+      PermissionsOf(file).SerializeAsString() == before.SerializeAsString())
     return;
   const Transaction::Exemption exemption(context.txn);
   pb::FileAuditEvent event = NewFileAuditEvent(context, pb::FileAuditEvent::SET_PERMISSIONS);

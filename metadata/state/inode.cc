@@ -6,7 +6,6 @@
 #include "common/metering/storage.h"
 #include "common/shards.h"
 #include "common/snapshots.h"
-#include "metadata/contract/mode_classes.h"
 #include "metadata/rules.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/invariants.h"
@@ -339,6 +338,7 @@ void FillAttributes(const Inode& inode, pb::Attributes* attributes) {
   const pb::InodeRecord& record = inode.record;
   attributes->set_type(record.type());
   attributes->set_mode(record.mode());
+  attributes->set_mode_has_mask(record.has_acl());
   attributes->set_nlink(record.nlink());
   attributes->set_uid(record.uid());
   attributes->set_gid(record.gid());
@@ -361,7 +361,7 @@ void SetChange(uint32_t rules, uint64_t before, const Inode& directory, pb::Chan
   info->set_partial(directory.record.spread() || IsPart(directory.id));
   info->set_after(directory.record.change());
   if (rules < kRulesRevokedRights) return;
-  info->set_deciding_gid(DecidingGid(directory.record.mode(), directory.record.gid()));
+  info->set_deciding_gid(directory.Classes().DecidingGid());
 }
 
 }  // namespace openefs::metadata

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include "common/ids.h"
+#include "metadata/contract/mode_classes.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/quotas.h"
 #include "metadata/schema/view.h"
@@ -36,6 +37,7 @@ struct Inode {
   const Transaction& Rows(const Transaction& live) const { return view ? view->rows() : live; }
   bool IsDirectory() const { return record.type() == pb::DIRECTORY; }
   bool IsRegular() const { return record.type() == pb::REGULAR; }
+  ModeClasses Classes() const { return {record.mode(), record.gid(), record.has_acl()}; }
 };
 
 // ---- loading. FS_STALE: the file is gone, or the generation is another's. A file that is unlinked

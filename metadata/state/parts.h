@@ -1,6 +1,6 @@
 // Spread directories (common/shards.h). Such a directory keeps the names that it had, and takes no
-// new one: each goes to the part that its hash chooses. A part has the directory's generation, mode
-// and owner, so operations take it for the directory.
+// new one: each goes to the part that its hash chooses. A part has the directory's generation,
+// mode, ACLs and owner, so operations take it for the directory.
 #pragma once
 
 #include "metadata/state/inode.h"

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
+#include "common/acl/stored.h"
 #include "common/shards.h"
 #include "common/snapshots.h"
 #include "metadata/rules.h"
@@ -14,7 +15,15 @@ namespace {
 
 // Just above the depth at which directories can be made. Deeper ones show no snapshot.
 constexpr uint32_t kMaxAncestrySteps = 1'024;
-constexpr uint32_t kSearchableByAll = 0111;
+
+bool IsSearchableByAll(const pb::InodeRecord& directory) {
+  constexpr uint32_t kAllSearch = 0111;
+  const auto lacks_it = [](acl::NamedEntry entry) { return (entry.rights & acl::kExecute) == 0; };
+  const pb::Acl& list = directory.acl();
+  return (directory.mode() & kAllSearch) == kAllSearch &&
+         !(list.has_group() && lacks_it({0, list.group()})) &&
+         !acl::FindEntry(list.users(), lacks_it) && !acl::FindEntry(list.groups(), lacks_it);
+}
 
 // Climbs to the root in the snapshot, and then in the live tree as far as needed.
 class AncestryWalk {
@@ -41,7 +50,7 @@ class AncestryWalk {
     const bool is_ancestor = check_.past().steps() > 0;
     Inode directory;
     if (!Ascend(check_.snapshot(), check_.mutable_past(), &directory)) return false;
-    if (is_ancestor && (directory.record.mode() & kSearchableByAll) != kSearchableByAll)
+    if (is_ancestor && !IsSearchableByAll(directory.record))
       check_.add_private_ancestors(directory.id);
     check_.add_names(directory.record.name_in_parent());
     if (check_.names_size() > std::ssize(root_path_)) check_.mutable_names()->DeleteSubrange(0, 1);

@@ -1,5 +1,6 @@
 #include "metadata/state/snapshot_directory.h"
 
+#include "common/acl/stored.h"
 #include "common/snapshots.h"
 #include "metadata/contract/part_refs.h"
 #include "metadata/rules.h"
@@ -24,6 +25,7 @@ pb::InodeRecord SnapshotDirectoryOf(const pb::InodeRecord& parent, const pb::Sna
   record.set_type(pb::DIRECTORY);
   record.set_generation(parent.generation());
   record.set_mode(parent.mode() & kReadAndSearch);
+  acl::CopyAccessAcl(parent, &record);
   record.set_uid(parent.uid());
   record.set_gid(parent.gid());
   record.set_nlink(1);  // tells `find` that subdirectories are not counted

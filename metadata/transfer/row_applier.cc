@@ -206,6 +206,7 @@ void RowApplier::RemoveInode(Inode* inode) {
 void RowApplier::ReplaceInode(pb::InodeRecord record, Inode* inode) {
   const InodeId id = inode->id;
   const pb::InodeRecord& old = inode->record;  // without a type if there was none
+  RestoreMask(&record);
   if (WholeDirectory(id) == kRootInode) record.set_generation(state_.setup().root_generation());
   checksum_.CountInode(id, record, 1);
   checksum_.CountData(id, static_cast<int64_t>(old.data_bytes() - record.data_bytes()));

@@ -21,6 +21,8 @@
 #include "metadata/client/effective_throughput.h"
 #include "metadata/client/find_record.h"
 #include "metadata/client/mount_addresses.h"
+#include "metadata/client/offered_acls.h"
+#include "metadata/contract/features.h"
 #include "metadata/secrets/data_key.h"
 #include "proto/home_directory_keys.h"
 #include "server/exports/access_point.h"
@@ -136,6 +138,8 @@ ExportTable::ExportTable(Services* services, metadata::Vault* vault,
 
 void ExportTable::SetCluster(const pb::ClusterState& cluster) {
   const pb::FileSystem oldest = OldestFileSystem(cluster);
+  const bool stores_acls = metadata::RequireFeature(metadata::kStoringAcls, cluster.rules()).ok();
+  if (stores_acls_.exchange(stores_acls) != stores_acls) ++version_;
   MutexLock lock(mu_);
   oldest_name_ = oldest.name();
   if (std::exchange(oldest_, oldest.fs_id()) == oldest.fs_id() && oldest_since_ms_) return;
@@ -330,6 +334,7 @@ std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
   exported->root_path = arrival.root_path;
   exported->identity = arrival.identity;
   exported->groups = user_groups_.For(to->file_system);
+  exported->offers_acls = stores_acls_ && metadata::OffersAcls(to->file_system);
   SetDataKey(to->file_system, exported.get());
   SetTraffic(to->file_system, exported.get());
   SetFileAudit(to->file_system, arrival, exported.get());

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "common/text.h"
+#include "common/xdr/xdr.h"
 #include "server/exports/export_table.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
+#include "common/xdr/xdr.h"
 #include "proto/metadata.pb.h"
 #include "proto/nfs4.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 

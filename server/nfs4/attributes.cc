@@ -5,11 +5,13 @@
 #include <charconv>
 #include <string>
 
+#include "common/acl/aces.h"
 #include "common/check.h"
 #include "common/ids.h"
 #include "common/limits.h"
 #include "common/shards.h"
 #include "common/snapshots.h"
+#include "server/nfs4/acl_attribute.h"
 #include "server/nfs4/capacity.h"
 #include "server/nfs4/file_handle.h"
 
@@ -19,8 +21,8 @@ namespace {
 // More than any version of NFS defines; keeps a hostile bitmap from costing anything.
 constexpr uint32_t kMaxMaskWords = 32;
 
-// A fattr4's values. The longest honest one, with two owners and a handle, is below 1 KiB.
-constexpr uint32_t kMaxValuesBytes = 16u << 10;
+// A fattr4's values. The longest honest one is below 1 KiB, besides its ACL.
+constexpr uint32_t kMaxValuesBytes = acl::kMaxAcesBytes + (16u << 10);
 
 // The longest decimal form of a 32-bit id is 10 digits; longer names get NFS4ERR_BADOWNER, and far
 // longer ones are not worth reading.
@@ -30,7 +32,8 @@ constexpr uint32_t kMaxOwnerBytes = NFS4_OPAQUE_LIMIT;
 // Java programs see negative space.
 constexpr uint64_t kTotalSpaceBytes = (uint64_t{1} << 63) - (1u << 20);
 
-constexpr uint32_t kFh4Persistent = 0;  // RFC 8881 4.2.3
+constexpr uint32_t kFh4Persistent = 0;    // RFC 8881 4.2.3
+constexpr uint32_t kAllowsAndDenies = 3;  // RFC 8881 6.2.1.2
 constexpr uint32_t kNanosecondsPerSecond = 1'000'000'000;
 constexpr uint32_t kModeBits = 07777;
 
@@ -117,14 +120,17 @@ void DecimalOf(const AttributeSource& source, xdr::Writer& writer) {
 constexpr uint32_t kMinorOneLastWord = (2u << FATTR4_FS_CHARSET_CAP % 32) - 1;
 
 AttributeMask KnownTo(const AttributeSource& source, const AttributeMask& mask) {
-  return mask & SupportedAttributes(source.minor_version);
+  return mask & SupportedAttributes(source.minor_version, source.offers_acls);
 }
 
 void EncodeSupported(const AttributeSource& source, xdr::Writer& writer) {
-  EncodeAttributeMask(SupportedAttributes(source.minor_version), writer);
+  EncodeAttributeMask(SupportedAttributes(source.minor_version, source.offers_acls), writer);
 }
-void EncodeExclusiveCreate(const AttributeSource&, xdr::Writer& writer) {
-  EncodeAttributeMask(SettableAttributes(), writer);
+void EncodeExclusiveCreate(const AttributeSource& source, xdr::Writer& writer) {
+  EncodeAttributeMask(KnownTo(source, SettableAttributes()), writer);
+}
+void EncodeAcl(const AttributeSource& source, xdr::Writer& writer) {
+  EncodeAclAttribute(source.attributes, writer);
 }
 void EncodeType(const AttributeSource& source, xdr::Writer& writer) {
   writer.U32(WireType(source.attributes.type()));
@@ -159,7 +165,7 @@ void EncodeTimeDelta(const AttributeSource&, xdr::Writer& writer) {
   writer.U32(1);  // nanosecond
 }
 
-enum Access : uint8_t { kReadOnly, kReadWrite, kSetOnly };
+enum Access : uint8_t { kReadOnly, kReadWrite, kSetOnly, kCreateOnly };
 
 struct AttributeEntry {
   uint32_t number;
@@ -169,7 +175,7 @@ struct AttributeEntry {
 
 using A = pb::Attributes;
 
-// Left out, as EFS leaves them out: ACLs, archive, fs_locations, hidden, mimetype,
+// Left out, as EFS leaves them out: dacl, sacl, archive, fs_locations, hidden, mimetype,
 // quota_*, system, time_backup, layouts, retention. A client must not be told of what is not there.
 constexpr AttributeEntry kAttributes[] = {
     {FATTR4_SUPPORTED_ATTRS, kReadOnly, EncodeSupported},
@@ -184,6 +190,8 @@ constexpr AttributeEntry kAttributes[] = {
     {FATTR4_UNIQUE_HANDLES, kReadOnly, Word<false>},  // a restored directory has several
     {FATTR4_LEASE_TIME, kReadOnly, EncodeLeaseTime},
     {FATTR4_RDATTR_ERROR, kReadOnly, Word<NFS4_OK>},
+    {FATTR4_ACL, kReadWrite, EncodeAcl},
+    {FATTR4_ACLSUPPORT, kReadOnly, Word<kAllowsAndDenies>},
     {FATTR4_CANSETTIME, kReadOnly, Word<true>},
     {FATTR4_CASE_INSENSITIVE, kReadOnly, Word<false>},
     {FATTR4_CASE_PRESERVING, kReadOnly, Word<true>},
@@ -220,6 +228,7 @@ constexpr AttributeEntry kAttributes[] = {
     {FATTR4_MOUNTED_ON_FILEID, kReadOnly, EncodeFileId},
     {FATTR4_SUPPATTR_EXCLCREAT, kReadOnly, EncodeExclusiveCreate},
     {FATTR4_CLONE_BLKSIZE, kReadOnly, Word<kCloneBlockBytes>},
+    {FATTR4_MODE_UMASK, kCreateOnly, nullptr},
     {FATTR4_XATTR_SUPPORT, kReadOnly, Word<true>},
 };
 
@@ -273,14 +282,13 @@ static_assert(MaskOfNumbers({FATTR4_SUPPORTED_ATTRS, FATTR4_TYPE, FATTR4_FH_EXPI
 
 }  // namespace
 
-const AttributeMask& SupportedAttributes(uint32_t minor_version) {
+AttributeMask SupportedAttributes(uint32_t minor_version, bool offers_acls) {
+  constexpr uint32_t kOfAcls = MaskOfNumbers({FATTR4_ACL, FATTR4_ACLSUPPORT}).words[0];
   // RFC 7530 5.6 and 5.7 end with mounted_on_fileid.
-  static constexpr AttributeMask kMinorZero =
-      kSupported & AttributeMask{{~0u, (2u << FATTR4_MOUNTED_ON_FILEID % 32) - 1, 0}};
-  if (minor_version == 0) return kMinorZero;
-  static constexpr AttributeMask kMinorOne =
-      kSupported & AttributeMask{{~0u, ~0u, kMinorOneLastWord}};
-  return minor_version < 2 ? kMinorOne : kSupported;
+  constexpr uint32_t kMinorZeroLastWord = (2u << FATTR4_MOUNTED_ON_FILEID % 32) - 1;
+  const uint32_t first = offers_acls ? ~0u : ~kOfAcls;
+  if (minor_version == 0) return kSupported & AttributeMask{{first, kMinorZeroLastWord, 0}};
+  return kSupported & AttributeMask{{first, ~0u, minor_version < 2 ? kMinorOneLastWord : ~0u}};
 }
 const AttributeMask& SettableAttributes() { return kSettable; }
 const AttributeMask& SetOnlyAttributes() { return kSetOnlyMask; }
@@ -377,6 +385,16 @@ nfsstat4 DecodeSetTime(xdr::Reader& reader, pb::SetTime* time) {
   return DecodeTime(reader, time->mutable_time());
 }
 
+// RFC 8275 3. The umask applies unless the new file inherits an ACL.
+nfsstat4 DecodeModeAndUmask(xdr::Reader& reader, pb::AttributeChange* change) {
+  const uint32_t mode = reader.U32();
+  const uint32_t umask = reader.U32();
+  if (change->has_mode() || mode > kModeBits || umask > acl::kPermissionBits) return NFS4ERR_INVAL;
+  change->set_mode(mode & ~umask);
+  change->set_unmasked_mode(mode);
+  return NFS4_OK;
+}
+
 // Every settable attribute has a case: DecodeEverySettable in the tests goes through the table.
 nfsstat4 DecodeValue(uint32_t number, xdr::Reader& reader, pb::AttributeChange* change) {
   nfsstat4 status = NFS4_OK;
@@ -397,6 +415,10 @@ nfsstat4 DecodeValue(uint32_t number, xdr::Reader& reader, pb::AttributeChange* 
       status = DecodeOwner(reader, &id);
       change->set_gid(id);
       break;
+    case FATTR4_ACL:
+      return DecodeAclAttribute(reader, change->mutable_acls());
+    case FATTR4_MODE_UMASK:
+      return DecodeModeAndUmask(reader, change);
     case FATTR4_TIME_ACCESS_SET:
       return DecodeSetTime(reader, change->mutable_atime());
     case FATTR4_TIME_CREATE:

@@ -6,11 +6,11 @@
 #include <cstdint>
 #include <string_view>
 
+#include "common/xdr/xdr.h"
 #include "proto/metadata.pb.h"
 #include "proto/nfs4.h"
 #include "server/nfs4/file_handle.h"
 #include "server/nfs4/free_space.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 
@@ -45,14 +45,14 @@ struct AttributeMask {
 AttributeMask DecodeAttributeMask(xdr::Reader& reader);
 void EncodeAttributeMask(const AttributeMask& mask, xdr::Writer& writer);
 
-const AttributeMask& SupportedAttributes(uint32_t minor_version = 1);
-const AttributeMask& SettableAttributes();  // also the list of suppattr_exclcreat
+AttributeMask SupportedAttributes(uint32_t minor_version = 1, bool offers_acls = false);
+const AttributeMask& SettableAttributes();  // of which suppattr_exclcreat has the supported
 const AttributeMask& SetOnlyAttributes();   // time_access_set and time_modify_set
 const AttributeMask& UsageAttributes();     // need Attributes.fs_bytes_used
 // Known from a directory entry alone, and told to whoever may read the directory: a handle is not.
 const AttributeMask& DirectoryEntryAttributes();
 
-// A fattr4 of everything that can be read is shorter.
+// A fattr4 of everything that can be read is shorter, without the ACL.
 inline constexpr uint32_t kMaxAttributesBytes = 512;
 
 // What the values come from.
@@ -66,6 +66,7 @@ struct AttributeSource {
   std::string_view zone = {};  // these two are the export's
   bool has_lifecycle = false;
   uint64_t change_offset = 0;  // Export::ChangeOffset
+  bool offers_acls = false;
 };
 
 // Writes a fattr4 of those of `wanted` that can be read; others are left out, as GETATTR and
@@ -89,15 +90,15 @@ AttributeValues DecodeAttributeValues(xdr::Reader& reader);
 
 // What an operation is to set. Never fails the reader for a wrong value, only for one that is not
 // XDR; `status` says what is wrong otherwise: NFS4ERR_ATTRNOTSUPP, _INVAL (read-only, or a value
-// out of range), _BADOWNER (not a decimal number).
+// out of range), _BADOWNER (not a decimal number), _FBIG (too long an ACL).
 struct AttributesToSet {
   AttributeMask mask;
   pb::AttributeChange change;
   nfsstat4 status = NFS4_OK;
 
-  // `status`, for a client to which the attributes of later minor versions are unsupported.
-  nfsstat4 StatusIn(uint32_t minor_version) const {
-    return mask.Within(SupportedAttributes(minor_version)) ? status : NFS4ERR_ATTRNOTSUPP;
+  // `status`, for a client to which only these attributes are offered.
+  nfsstat4 StatusIn(const AttributeMask& supported) const {
+    return mask.Within(supported) ? status : NFS4ERR_ATTRNOTSUPP;
   }
 };
 AttributesToSet DecodeAttributesToSet(xdr::Reader& reader);

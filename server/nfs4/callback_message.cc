@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "common/xdr/xdr.h"
 #include "server/nfs4/arguments.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 namespace {

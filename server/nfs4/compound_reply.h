@@ -4,9 +4,9 @@
 #include <memory>
 #include <string_view>
 
+#include "common/xdr/xdr.h"
 #include "proto/nfs4.h"
 #include "server/nfs4/session_table.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 

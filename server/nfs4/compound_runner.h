@@ -10,11 +10,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/xdr/xdr.h"
 #include "proto/metadata.pb.h"
 #include "server/nfs4/compound_context.h"
 #include "server/nfs4/compound_decoder.h"
 #include "server/nfs4/session_table.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "common/random.h"
-#include "server/xdr/xdr.h"
+#include "common/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 namespace {

@@ -67,6 +67,7 @@ struct Export {
   DataKey data_key = nullptr;                // of its blobs
   std::string zone;                          // of its blobs; empty: all
   bool has_lifecycle = false;                // a policy moves its files to colder classes
+  bool offers_acls = false;                  // otherwise stored ACLs apply, but are not shown
   traffic::FlowSettings flow;
   std::optional<pb::FileAuditRequest> audit;  // unset: changes are not audited
   // NFS4ERR_DELAY: its data waits for its key; NFS4ERR_IO: that is gone. No file is reached then.

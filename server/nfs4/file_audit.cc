@@ -21,7 +21,7 @@ bool MayCauseFileEvent(const pb::Operation& operation) {
       return operation.open().create_mode() != pb::Open::NO_CREATE;
     case pb::Operation::kSetAttr: {
       const pb::AttributeChange& change = operation.set_attr().change();
-      return change.has_mode() || change.has_uid() || change.has_gid();
+      return change.has_mode() || change.has_uid() || change.has_gid() || change.has_acls();
     }
     default:
       return false;

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "metadata/contract/mode_classes.h"
-
 namespace openefs::nfs4 {
 
 GrantedRights::GrantedRights(const Export& exported, bool fresh)
@@ -29,10 +27,10 @@ bool GrantedRights::ChangeTo(const ReadRights& rights) {
   return std::exchange(rights_, rights) != rights;
 }
 
-bool GrantedRights::MayKeepOldAnswers(uint32_t mode, uint32_t gid) const {
-  if (metadata::IsPublic(mode)) return false;
+bool GrantedRights::MayKeepOldAnswers(const metadata::ModeClasses& file) const {
+  if (file.IsPublic()) return false;
   MutexLock lock(mu_);
-  return has_root_changed_ || (have_groups_changed_ && metadata::DecidingGid(mode, gid) != 0);
+  return has_root_changed_ || (have_groups_changed_ && file.DecidingGid() != 0);
 }
 
 void GrantedRights::CompareWithFirst(const ReadRights& rights) {

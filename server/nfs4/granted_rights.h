@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "common/mutex.h"
+#include "metadata/contract/mode_classes.h"
 #include "server/nfs4/export.h"
 
 namespace openefs::nfs4 {
@@ -29,7 +30,7 @@ class GrantedRights {
   // Whether an answer of ACCESS that the client keeps for such a file may stem from other rights.
   // Export::ChangeOffset does not remove all of them: Linux takes a change attribute that moves
   // during a DELEGRETURN or a WRITE for its own doing.
-  bool MayKeepOldAnswers(uint32_t mode, uint32_t gid) const ABSL_LOCKS_EXCLUDED(mu_);
+  bool MayKeepOldAnswers(const metadata::ModeClasses& file) const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
   void CompareWithFirst(const ReadRights& rights) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

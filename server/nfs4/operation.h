@@ -23,9 +23,9 @@
 #include <memory>
 #include <string_view>
 
+#include "common/xdr/xdr.h"
 #include "proto/metadata.pb.h"
 #include "proto/nfs4.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 

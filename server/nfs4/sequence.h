@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <string>
 
+#include "common/xdr/xdr.h"
 #include "server/nfs4/operation.h"
 #include "server/nfs4/session_table.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/user_groups.h"
+#include "metadata/contract/mode_classes.h"
 #include "server/nfs4/siphash.h"
 
 namespace openefs::nfs4 {
@@ -42,6 +43,7 @@ uint64_t UserGroups::Digest() const {
 
 uint64_t UserGroups::DigestOf(uint32_t gid) const {
   MutexLock lock(mu_);
+  if (gid == metadata::kAnyGid) return digest_;
   const auto found = digests_.find(gid);
   return found == digests_.end() ? 0 : found->second;
 }

@@ -11,10 +11,10 @@
 #include "common/join_pieces.h"
 #include "common/limits.h"
 #include "common/random.h"
+#include "common/xdr/xdr.h"
 #include "proto/nfs4.h"
 #include "server/nfs4/compound.h"
 #include "server/probe/probe_file.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 namespace {

@@ -11,7 +11,7 @@ namespace openefs::relay {
 namespace {
 
 // The kernel takes the last of two values, so a user's come after these.
-constexpr char kUsualOptions[] = "vers=4.1,rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2";
+constexpr char kUsualOptions[] = "vers=4.2,rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2";
 
 struct MountFlag {
   std::string_view sets;

@@ -13,7 +13,7 @@ namespace openefs::relay {
 struct MountArguments {
   std::string source;       // "127.130.4.7:/projects"
   unsigned long flags = 0;  // MS_RDONLY, MS_NOATIME, ...
-  std::string data;         // "vers=4.1,hard,..."
+  std::string data;         // "vers=4.2,hard,..."
 };
 
 // `path` is absolute within the target. `options` are a user's, as in fstab; an item may hold

@@ -14,9 +14,9 @@
 #include "common/assign_or_return.h"
 #include "common/clock.h"
 #include "common/return_if_error.h"
+#include "common/xdr/xdr.h"
 #include "server/rpc/tunnel_protocol.h"
 #include "server/tls/client_certificate.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::relay {
 namespace {

@@ -10,7 +10,7 @@
 
 #include <array>
 
-#include "server/xdr/xdr.h"
+#include "common/xdr/xdr.h"
 
 namespace openefs::rpc {
 namespace {

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "common/mutex.h"
-#include "server/xdr/xdr.h"
+#include "common/xdr/xdr.h"
 
 namespace openefs::bench {
 

@@ -220,7 +220,7 @@ class DualStack(unittest.TestCase):
         fs = self.new("--allow", NET4)
         created = self.dev.run("mount-target", "create", fs, "--address-type", "dual-stack")
         self.assertIn("Its IPv6 addresses admit nobody.", created.stderr)
-        self.assertRegex(created.stdout, r"az-a  mount -t nfs4 -o vers=4.1,proto=tcp6,\S+ '\[fd00:a:1::1[0-9a-f]{2}\]:/' /mnt/efs/")
+        self.assertRegex(created.stdout, r"az-a  mount -t nfs4 -o vers=4.2,proto=tcp6,\S+ '\[fd00:a:1::1[0-9a-f]{2}\]:/' /mnt/efs/")
         self.assertEqual(len(created.stdout.splitlines()), 6)
         self.assertIn(f"Clients in {NET6}, 127.0.0.0/8 can mount it and write, also as root.\n",
                       self.dev.run("fs", "update", fs, "--allow", "0.0.0.0/0," + NET6).stdout)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The manual's import between two local directories. The kernel says who may do what on either side.
+"""The manual's import between two local directories, and `openefs acl` there. The kernel says who may do what on either side.
 
 usage: import_modes_test.py OPENEFS_BINARY
 """
@@ -66,6 +66,9 @@ class Import(unittest.TestCase):
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
+    def acls_in(self, top, command="getfacl -Rn ."):
+        return sorted(self.paste(f"cd {top} && {command}").split("\n\n"))
+
     def make(self, name, mode=0o644, is_directory=False):
         path = self.old / name
         path.mkdir() if is_directory else path.write_text("text")
@@ -73,7 +76,7 @@ class Import(unittest.TestCase):
         path.chmod(mode)
         return path
 
-    def test_random_acls_are_never_widened(self):
+    def test_random_acls_are_kept(self):
         chance = random.Random(1)
 
         def bits():
@@ -88,9 +91,17 @@ class Import(unittest.TestCase):
             self.paste(copy)
             self.assertEqual(rights(new), set(), "open between the copy and its modes")
             self.paste(self.set_modes)
-            self.assertEqual(rights(new) - allowed, set())
+            self.assertEqual(rights(new), allowed)
+            self.assertEqual(self.acls_in(self.new), self.acls_in(self.old))
             self.assertEqual(self.paste(self.compare) + self.paste(self.check_modes), "")
-        self.assertGreater(len(rights(new)), len(allowed) / 3)
+
+        narrowed = self.top / "narrowed"
+        script = (f"mount -t ramfs ramfs {self.new} && {self.second} && ! {self.set_modes} && ! {self.check_modes} && "
+                  f"cp -a {self.new} {narrowed}")
+        self.assertIn("--acls on", self.paste("unshare -m sh -c " + shlex.quote(script)))
+        left = rights([narrowed / name for name in names])
+        self.assertEqual(left - allowed, set())
+        self.assertGreater(len(left), len(allowed) / 3)
 
     def test_the_manuals_example(self):
         set_acl(self.make("reviews"), 0, 6, 0, users={2002: 6})
@@ -110,7 +121,53 @@ class Import(unittest.TestCase):
     def test_the_check_names_what_a_plain_copy_has_opened(self):
         set_acl(self.make(os.fsdecode(b"-new\nline \xff")), 0, 6, 0, users={2002: 6})
         self.paste(f"rsync -a {self.old}/ {self.new}/")
-        self.assertEqual(self.paste(self.check_modes, 1).splitlines()[0], r"-new\nline \xff: its mode is 0760, and should be 0700")
+        self.assertEqual(self.paste(self.check_modes, 1).splitlines()[0],
+                         r"-new\nline \xff: in the copy: its ACL is user::rwx,group::rw-,other::---, "
+                         "and should be user::rwx,user:2002:rw-,group::---,mask::rw-,other::---")
+
+    def test_a_default_acl_of_the_target_opens_nothing(self):
+        self.make("plain", 0o660)
+        set_acl(self.new, 7, 7, 0, users={2002: 7}, kind="default")
+        self.paste(f"{self.first}; {self.set_modes}; {self.check_modes}")
+        self.assertEqual(self.acls_in(self.new), self.acls_in(self.old))
+
+    def test_acl_set_and_get_agree_with_setfacl_and_getfacl(self):
+        chance = random.Random(2)
+        for name in "folder", "folder/sub":
+            self.make(name, 0o2750, is_directory=True)
+        for name, mode in {"folder/back\\slash #1": 0o640, os.fsdecode(b"folder/sub/new\nline \xff "): 0o4755}.items():
+            self.make(name, mode)
+        (self.old / "folder/link").symlink_to(self.top)
+        self.paste(f"cp -a {self.old}/. {self.new}")
+
+        def entries(with_rights):
+            names = ["u:2002", "u:root", "g:3001", "group:0"] + ["u:", "g:", "o:", "m:"] * with_rights
+            return ",".join(chance.choice(["", "d:"]) + name + with_rights * (":" + chance.choice(["rwX", "r", "-", "6", "r-x"]))
+                            for name in chance.sample(names, 2))
+        for _ in range(60):
+            words = chance.choice([f"-m {entries(1)}"] * 4 + [f"-x {entries(0)}", "-b", "-k", "-d -m g:3002:rx", "--set u::7,g::5,o::0,u:2003:r"])
+            self.paste(f"setfacl -R {words} {self.old}/folder; openefs acl set -R {words} {self.new}/folder")
+            wanted = self.acls_in(self.old, "getfacl -R .")
+            self.assertEqual(self.acls_in(self.new, "openefs acl get -R ."), wanted, words)
+        self.paste(f"cd {self.new} && setfacl -R -m u:7:7,d:u:7:7 . && chown -R 9:9 . && (cd {self.old} && getfacl -R .) | openefs acl restore -")
+        self.assertEqual(self.acls_in(self.new, "getfacl -R ."), wanted)
+
+    def test_acl_restore_checks_its_text_first_and_follows_no_link(self):
+        file = self.make("file", 0o600)
+        (self.old / "link").symlink_to(self.old)
+        good = "# file: file\nuser::rw-\ngroup::r--\nother::---\n\n"
+
+        def restore(text, status, encoding="utf-8"):
+            (self.top / "text").write_bytes(text.encode(encoding))
+            return self.paste(f"cd {self.old} && openefs acl restore ../text", status)
+        for text, cause in {"": "names no file", "user::rw-": "line 1", good + "# file: b\nuser::rw-": "b: an ACL needs",
+                            good + "user:no-such-user:r": "line 6", good + "user:5:r": "needs a mask", good + "other::r": "twice",
+                            good + "mask::r\n" + "".join(f"user:{uid}:r\n" for uid in range(501)): "the limit is 500",
+                            good.replace(": file", ": link/file"): "link is a symbolic link"}.items():
+            self.assertIn(cause, restore(text, 1))
+            self.assertEqual(mode_of(file), 0o600)
+        self.assertEqual(restore(good.replace("\n", "\r\n"), 0, "utf-16"), "restored 1 file\n")
+        self.assertEqual(mode_of(file), 0o640)
 
     def test_files_that_differ_stay_private(self):
         outside = self.top / "outside"

@@ -286,6 +286,12 @@ class Client(HardMount):
     def chmod(self, file, mode):
         self.call(putfh(file), u32(34) + ANONYMOUS + mode_attribute(mode))
 
+    def share(self, directory, gids):
+        """Gives the directory an ACL and a default ACL that allow everything to its owner and these groups alone."""
+        entries = [(0, "OWNER@", 0x67), (0, "GROUP@", 0), *((0x40, str(gid), 0x67) for gid in gids), (0, "EVERYONE@", 0)]
+        acl = u32(len(entries)) + b"".join(u32(0, flags | 3, rights) + text(who) for flags, who, rights in entries)
+        self.call(putfh(directory), u32(34) + ANONYMOUS + u32(1, 1 << 12) + opaque(acl))
+
     def clone(self, source, target):
         """Needs minor version 2."""
         self.call(putfh(source), SAVEFH, putfh(target), u32(71) + 2 * ANONYMOUS + bytes(24))

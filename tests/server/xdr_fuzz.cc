@@ -5,9 +5,9 @@
 #include <string>
 
 #include "common/check.h"
+#include "common/xdr/xdr.h"
 #include "server/rpc/message.h"
 #include "server/rpc/record_assembler.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs {
 namespace {

@@ -95,6 +95,15 @@ class History {
     if (kind == 7) change("set_xattr { name: 'x", small, "' value: '", offset, "' }");
     if (kind == 8) change("remove_xattr { name: 'x", small, "' }");
     if (kind == 9) source_.At(Any(directories_), "set_xattr { name: 'empty' }");
+    if (kind == 7 || kind == 9) {
+      const std::string named = absl::StrCat("u:", small, ":", offset % 8, ",m::", offset / 8 % 8);
+      source_.SetAcls(file, offset % 5 == 0 ? "u::6,g::4,o::0" : "u::7,g::1,o::5," + named);
+    }
+    if (kind == 8) {
+      source_.SetAcls(
+          directories_[offset % directories_.size()],
+          absl::StrCat("u::7,g::5,g:9:7,m::7,o::1,d:u::7,d:g::0,d:g:", small, ":6,d:m::7,d:o::0"));
+    }
     if (kind == 10) source_.Between(Any(files_), file, "clone_range {}");
   }
 

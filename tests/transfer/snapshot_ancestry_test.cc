@@ -87,6 +87,15 @@ TEST_CASE("`.snapshot` shows nothing that was in a private directory which it ha
   CHECK(test.volume.At("/home/ann/.snapshot/s2/project/src", "get_attr {}").error() == pb::FS_OK);
 }
 
+TEST_CASE("a directory that an ACL closes to somebody is private to `.snapshot`") {
+  Tenants test(GENERATE(1, 4));
+  const std::string entries = GENERATE("u:2:0,g::5", "g:2:4,g::5", "g::0");
+  REQUIRE(test.volume.SetAcls("/home/ann", "u::7,m::5,o::5," + entries) == pb::FS_OK);
+  test.volume.Snapshot();
+  REQUIRE(test.volume.Rename("/home/ann/project", "/home/bob/project") == pb::FS_OK);
+  CHECK(test.Shown("", "/home/bob/project") == SnapshotNames{"s1"});
+}
+
 TEST_CASE("a listing of `.snapshot` passes many hidden snapshots in bounded pages") {
   Tenants test(GENERATE(1, 2));
   std::string deep = "/project";

@@ -210,6 +210,7 @@ TEST_CASE("every field of an inode is either in the stream or known to be local"
                                        "idle_since_minute",
                                        "incarnation",
                                        "indexed",
+                                       "inherited_mode",
                                        "intent",
                                        "kept",
                                        "lap_ms",

@@ -15,6 +15,7 @@
 #include "metadata/client/shards/quota_admin.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/keys.h"
+#include "tests/common/acl/acl_of.h"
 
 namespace openefs::transfer_test {
 namespace {
@@ -203,6 +204,11 @@ std::string Volume::Read(const pb::FileRef& file) {
   return bytes;
 }
 
+pb::FsError Volume::SetAcls(const std::string& path, const std::string& entries) {
+  const std::string acls = acl::StoredAclsOfText(entries).ShortDebugString();
+  return At(path, "set_attr { change { acls { " + acls + " } } }").error();
+}
+
 std::string Volume::Describe(const pb::Attributes& attributes) {
   const pb::Operation put = ops::PutFile(attributes.file());
   pb::Attributes portable = attributes;
@@ -223,7 +229,8 @@ std::string Volume::Describe(const pb::Attributes& attributes) {
 }
 
 void Volume::DumpInto(const std::string& path, const pb::FileRef& file, Tree* tree) {
-  const pb::OperationResult stat = Run({ops::PutFile(file), ParseOperation("get_attr {}")});
+  const pb::OperationResult stat =
+      Run({ops::PutFile(file), ParseOperation("get_attr { want_acls: true }")});
   REQUIRE(stat.error() == pb::FS_OK);
   REQUIRE(tree->emplace(path, Describe(stat.attributes())).second);
   if (stat.attributes().type() != pb::DIRECTORY) return;

@@ -41,6 +41,7 @@ class Volume {
   pb::FsError Link(const std::string& from, const std::string& to);
   pb::FsError Write(const std::string& path, uint64_t offset, const std::string& bytes,
                     StorageClass in = StorageClass::kStandard);
+  pb::FsError SetAcls(const std::string& path, const std::string& entries);
   // Gives the file more extents than one entry frees.
   void Fragment(const std::string& path);
   pb::Stateid Open(const std::string& path);

@@ -3,8 +3,11 @@
 #include <string>
 
 #include "absl/strings/str_format.h"
+#include "common/acl/stored.h"
+#include "common/acl/text.h"
 #include "common/text.h"
 #include "control/web/http/uri.h"
+#include "metadata/contract/change_rows.h"
 
 namespace openefs::control::backup {
 
@@ -16,9 +19,12 @@ boost::json::object DescribeFile(const ListedFile& file) {
     item["Damage"] = EscapeUnprintable(std::string(file.record.status().message()));
     return item;
   }
-  const pb::InodeRecord& record = *file.record;
+  pb::InodeRecord record = *file.record;
+  metadata::RestoreMask(&record);
   item["Type"] = pb::FileType_Name(record.type());
   item["Permissions"] = absl::StrFormat("%04o", record.mode());
+  if (const acl::Acls acls = acl::AclsOf(record); acls.IsExtended())
+    item["Acl"] = acl::ShortText(acls);
   item["Uid"] = record.uid();
   item["Gid"] = record.gid();
   item["ModificationTime"] = record.mtime().seconds();

@@ -170,6 +170,7 @@ export class Api {
   ownerUsage = (id, members) => this.#ask('POST', `${OWN}/file-systems/${id}/owner-usage`, {}, members, SEARCH);
   access = (id) => this.#ask('GET', `${OWN}/file-systems/${id}/access`, {});
   putAccess = (id, presets) => this.#change('PUT', `${OWN}/file-systems/${id}/access`, presets);
+  putAcls = (id, on) => this.#change('PUT', `${OWN}/file-systems/${id}/acls`, { Acls: on });
   putSourcePorts = (id, ports) =>
     this.#change('PUT', `${OWN}/file-systems/${id}/source-ports`, { SourcePorts: ports });
   meter = (id) => this.#ask('GET', `${OWN}/file-systems/${id}/meter`, {});

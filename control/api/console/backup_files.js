@@ -53,7 +53,7 @@ const ATTRIBUTES = [
   ['Size', (file) => (file.Size === undefined ? '–' : bytes(file.Size))],
   ['Modified', (file) => (file.Damage ? '–' : dateAndTime(file.ModificationTime))],
   ['Owner', (file) => (file.Damage ? '–' : `${file.Uid}:${file.Gid}`)],
-  ['Mode', (file) => file.Permissions ?? '–'],
+  ['Mode', (file) => `${file.Permissions ?? '–'}${file.Acl ? '+' : ''}`],
 ];
 
 function Listing({ api, query, link, actionsOf }) {

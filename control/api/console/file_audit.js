@@ -7,7 +7,7 @@ import { html, useState } from './vendor/preact.js';
 const EVERY_MS = 10_000;
 
 const when = (time) => dateAndTime(Date.parse(time) / 1000);
-const permissions = ({ Mode: mode, Uid: uid, Gid: gid }) => `${mode} ${uid}:${gid}`;
+const permissions = ({ Mode: mode, Uid: uid, Gid: gid, Acl: acl = '' }) => `${mode} ${uid}:${gid} ${acl}`.trim();
 
 function subjectOf(event) {
   if (!event.Path) return event.ClientName ?? '–';

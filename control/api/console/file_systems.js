@@ -51,6 +51,7 @@ function CreateDialog({ api, caller, close }) {
       AvailabilityZoneName: zone || undefined,
       MountTargets: { IpAddressType: addressType || undefined },
       SourcePorts: ports,
+      Acls: true,
     };
     if (caller.CanEncrypt) members.Encrypted = true;
     if (!zone) members.PerformanceMode = performance;

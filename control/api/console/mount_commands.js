@@ -8,11 +8,11 @@ export const addressesOf = (target) => [target.IpAddress, target.Ipv6Address].fi
 
 export const needsPrivilegedPort = (fileSystem) => fileSystem.SourcePorts === 'privileged';
 
-/** As `openefs fs create` prints it: EFS's options without `noresvport`. `tls`: by RFC 9289. */
+/** As `openefs fs create` prints it: EFS's options, with NFSv4.2 and without `noresvport`. `tls`: by RFC 9289. */
 export function nfsCommand(address, port, tls, directory) {
   const sizes = 'rsize=1048576,wsize=1048576';
   const [proto, source] = address.includes(':') ? ['tcp6', `'[${address}]:/'`] : ['tcp', `${address}:/`];
-  const options = `vers=4.1,proto=${proto},port=${port},${sizes},hard,timeo=600,retrans=2,X-mount.mkdir`;
+  const options = `vers=4.2,proto=${proto},port=${port},${sizes},hard,timeo=600,retrans=2,X-mount.mkdir`;
   return `mount -t nfs4 -o ${options}${tls ? ',xprtsec=tls' : ''} ${source} /mnt/efs/${directory}`;
 }
 

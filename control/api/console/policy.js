@@ -1,6 +1,6 @@
 // What a file system's clients may do: the common restrictions, and the policy that holds them.
 import { useLive } from './live.js';
-import { Checkbox, ConfirmButton, DialogButton, EditDialog, Problem, Section } from './parts.js';
+import { Checkbox, ConfirmButton, DialogButton, EditDialog, FormDialog, Problem, Section } from './parts.js';
 import { SourcePortsDialog } from './source_ports.js';
 import { html } from './vendor/preact.js';
 
@@ -68,6 +68,21 @@ function PolicyDialog({ api, id, arn, reload, close }) {
   return html`<${EditDialog} title="Edit the policy" ...${{ read, fields, save, close }} />`;
 }
 
+function Acls({ api, id, fileSystem: { Acls: isOn }, reload }) {
+  const action = isOn ? 'Turn off' : 'Turn on';
+  const submit = () => api.putAcls(id, !isOn).then(reload);
+  const actions = html`
+    <${DialogButton} label="${action} ACLs" dialog=${FormDialog} title="${action} ACLs?" ...${{ action, submit }}>
+      <p>${isOn ? 'ACLs that files have still apply, but clients cannot see them.' : 'Clients must mount it again.'}</p>
+    <//>
+  `;
+  return html`
+    <${Section} title="Access control lists" actions=${actions}>
+      <p>Clients ${isOn ? 'can' : 'cannot'} read and set the ACLs of files.</p>
+    <//>
+  `;
+}
+
 function Restrictions({ access, ...common }) {
   const actions = html`
     <${DialogButton} label="Change source ports" dialog=${SourcePortsDialog} ...${common} />
@@ -108,6 +123,7 @@ export function Policy({ api, id, fileSystem, reload: reloadPage }) {
   return html`
     <${Problem} error=${error} />
     <${Restrictions} access=${access} ...${common} />
+    <${Acls} fileSystem=${fileSystem} ...${common} />
     <${Section} title="Policy" actions=${actions}>
       ${own && text(own)}
       ${inherited.length > 0 && html`<p class="note">Inherited from ${source}:</p>${inherited.map(text)}`}

@@ -74,7 +74,7 @@ function CopyDialog({ api, id, snapshot, close }) {
   const [token] = useState(newToken);
   const [ports, setPorts] = useState(PRIVILEGED);
   const submit = async () => {
-    const members = { SnapshotId: snapshot.SnapshotId, SourcePorts: ports };
+    const members = { SnapshotId: snapshot.SnapshotId, SourcePorts: ports, Acls: true };
     const { FileSystemId: copy } = await api.copyFileSystem(id, name.trim(), token, members);
     location.hash = `#/file-systems/${copy}`;
   };

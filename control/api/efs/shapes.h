@@ -137,6 +137,7 @@ inline constexpr Shape kShapes[] = {
     Flag("RootSquash"),
     Flag("NoAnonymous"),
     Flag("TlsOnly"),
+    Flag("Acls"),
     Choice("SourcePorts", "privileged|any"),
     Flag("WithAccessPoints"),
     Flag("WithEmptySourceGroups"),

@@ -15,6 +15,7 @@ constexpr char kAccessPointLimits[] = "AccessPointId! GuaranteedMibps HighestMib
 constexpr char kFileSystemLimits[] = "FileSystemId! OwnerId Limits GuaranteedMibps HighestMibps";
 constexpr char kPresets[] = "FileSystemId! ReadOnly RootSquash NoAnonymous TlsOnly";
 constexpr char kDeletionProtection[] = "FileSystemId! DeletionProtection!";
+constexpr char kAclsSwitch[] = "FileSystemId! Acls!";
 constexpr char kSourcePorts[] = "FileSystemId! SourcePorts!";
 constexpr char kFileAuditSettings[] = "FileSystemId! Enabled SizeMib";
 constexpr char kFileEventPage[] =
@@ -65,7 +66,8 @@ constexpr char kSnapshotHold[] = "FileSystemId! SnapshotId! Holder!";
 constexpr char kNewCopy[] =
     "MountTargets UniqueName "
     "FileSystemId! CreationToken! SnapshotId Encrypted KmsKeyId ThroughputMode "
-    "ProvisionedThroughputInMibps AvailabilityZoneName Backup BackupByDefault SourcePorts Tags";
+    "ProvisionedThroughputInMibps AvailabilityZoneName Backup BackupByDefault SourcePorts "
+    "Acls Tags";
 constexpr char kToSource[] = "PeerRequest! FileSystemId!";
 constexpr char kToDestination[] = "PeerRequest! FileSystemId AvailabilityZoneName KmsKeyId";
 
@@ -154,6 +156,8 @@ const std::vector<ApiAction>& OpenefsActions() {
           "/openefs/2026-12-01/file-systems/{FileSystemId}/deletion-protection"),
       Action<api::PutSourcePorts, kSourcePorts>(
           "PutSourcePorts", "PUT", "/openefs/2026-12-01/file-systems/{FileSystemId}/source-ports"),
+      Action<api::PutAcls, kAclsSwitch>("PutAcls", "PUT",
+                                        "/openefs/2026-12-01/file-systems/{FileSystemId}/acls"),
       Action<api::PutFileAudit, kFileAuditSettings>(
           "PutFileAudit", "PUT", "/openefs/2026-12-01/file-systems/{FileSystemId}/file-audit"),
       Action<api::ListFileEvents, kFileEventPage>(

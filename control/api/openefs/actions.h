@@ -29,6 +29,7 @@ ApiResult GetCaller(const efs::Call& call);
 ApiResult ListFileEvents(const efs::Call& call);
 ApiResult PutAccess(const efs::Call& call);
 ApiResult PutDefaultQuota(const efs::Call& call);
+ApiResult PutAcls(const efs::Call& call);
 ApiResult PutDeletionProtection(const efs::Call& call);
 ApiResult PutSourcePorts(const efs::Call& call);
 ApiResult PutFileAudit(const efs::Call& call);

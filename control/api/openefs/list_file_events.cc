@@ -11,6 +11,8 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
+#include "common/acl/stored.h"
+#include "common/acl/text.h"
 #include "common/text.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
@@ -73,9 +75,12 @@ void AddEventText(boost::json::object& event, const std::string& name, const std
 }
 
 boost::json::object DescribePermissions(const pb::FileAuditEvent::Permissions& permissions) {
-  return {{"Mode", absl::StrFormat("%04o", permissions.mode())},
-          {"Uid", permissions.uid()},
-          {"Gid", permissions.gid()}};
+  boost::json::object described = {{"Mode", absl::StrFormat("%04o", permissions.mode())},
+                                   {"Uid", permissions.uid()},
+                                   {"Gid", permissions.gid()}};
+  if (const acl::Acls acls = acl::AclsOf(permissions); acls.IsExtended())
+    described["Acl"] = acl::ShortText(acls);
+  return described;
 }
 
 boost::json::object DescribeFileEvent(const FileEvent& found) {

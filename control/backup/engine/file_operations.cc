@@ -2,10 +2,12 @@
 
 #include <memory>
 
+#include "common/acl/stored.h"
 #include "common/blob_ids.h"
 #include "common/limits.h"
 #include "common/return_if_error.h"
 #include "metadata/client/routing.h"
+#include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {
@@ -28,6 +30,8 @@ absl::Status StatusOfFileError(pb::FsError error) {
       return absl::FailedPreconditionError(
           "a quota of the destination is exceeded. Restored files also count against the quotas of "
           "their owners; raise the limit, or restore to a new file system");
+    case pb::FS_NOTSUPP:  // nothing else that a restore does is so new
+      return metadata::RequireFeature(metadata::kStoringAcls, metadata::kOldestServedRules);
     case pb::FS_STALE:
       return absl::FailedPreconditionError("the destination was deleted during the restore");
     case pb::FS_DELAY:
@@ -152,6 +156,8 @@ absl::Status FileOperations::SetAttributes(const pb::FileRef& file,
   }
   pb::AttributeChange& change = *operation.mutable_set_attr()->mutable_change();
   change.set_mode(source.record.mode());
+  // Also if it has none, since it may have inherited one here.
+  *change.mutable_acls() = acl::ToStored(acl::AclsOf(source.record));
   *change.mutable_atime()->mutable_time() = source.record.atime();
   *change.mutable_mtime()->mutable_time() = source.record.mtime();
   if (source.record.has_btime()) *change.mutable_btime() = source.record.btime();

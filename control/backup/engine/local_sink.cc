@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/acl/stored.h"
 #include "common/random.h"
 #include "common/return_if_error.h"
 
@@ -50,9 +51,21 @@ mode_t SpecialFileType(pb::FileType type) {
   return type == pb::BLOCK_DEVICE ? S_IFBLK : S_IFCHR;
 }
 
+// The file has a mode that allows nobody more than its ACL, and keeps that if this fails.
+absl::Status SetLocalAcls(int parent, const char* name, const pb::InodeRecord& record,
+                          acl::FileAcls& local) {
+  if (!record.has_acl() && !record.has_default_acl()) return absl::OkStatus();
+  const FileDescriptor file(::openat(parent, name, O_PATH | O_NOFOLLOW | O_CLOEXEC));
+  OPENEFS_RETURN_IF_ERROR(CheckCall(file.valid(), "set the ACL"));
+  const absl::Status written = local.Write(file.get(), acl::AclsOf(record));
+  if (written.ok()) return written;
+  return absl::FailedPreconditionError(
+      absl::StrCat("it has lost its ACL, and has a mode that allows no more: ", written.message()));
+}
+
 // `opened` is valid for regular files and directories. Sets as much as it can.
 absl::Status SetLocalAttributes(int parent, const char* name, const FileDescriptor& opened,
-                                const BackedUpFile& file) {
+                                const BackedUpFile& file, acl::FileAcls& acls) {
   const pb::InodeRecord& record = file.record;
   absl::Status status;
   for (const auto& [key, value] : file.xattrs) {
@@ -74,6 +87,7 @@ absl::Status SetLocalAttributes(int parent, const char* name, const FileDescript
   status.Update(
       CheckCall(::fchmodat(parent, name, record.mode() & (keeps_set_id ? 07777 : 01777), 0) == 0,
                 "set the mode"));
+  status.Update(SetLocalAcls(parent, name, record, acls));
   return status;
 }
 
@@ -83,6 +97,10 @@ absl::Status LocalSink::Start(const std::string& target) {
   const std::string action = "create " + target;
   directories_.push_back(MakePrivateDirectory(AT_FDCWD, target));
   OPENEFS_RETURN_IF_ERROR(CheckCall(directories_.back().valid(), action.c_str()));
+  // An ACL that it has inherited would pass on to every file.
+  const absl::Status plain = acls_.Write(current(), {acl::AclOfMode(0700)});
+  if (!plain.ok() && !absl::IsUnimplemented(plain))
+    return absl::FailedPreconditionError(absl::StrCat(target, ": ", plain.message()));
   links_name_ = absl::StrCat(".openefs-incomplete-", SystemRandom::Get()->Next64());
   links_ = MakePrivateDirectory(current(), links_name_);
   return CheckCall(links_.valid(), action.c_str());
@@ -90,7 +108,7 @@ absl::Status LocalSink::Start(const std::string& target) {
 
 absl::Status LocalSink::Finish(const BackedUpFile& root) {
   OPENEFS_RETURN_IF_ERROR(RemoveLinkDirectory());
-  absl::Status status = SetLocalAttributes(current(), ".", directories_.back(), root);
+  absl::Status status = SetLocalAttributes(current(), ".", directories_.back(), root, acls_);
   status.Update(CheckCall(::syncfs(current()) == 0, "sync the target"));
   return status;
 }
@@ -112,7 +130,7 @@ absl::Status LocalSink::EnterDirectory(const std::string& name) {
 }
 
 absl::Status LocalSink::LeaveDirectory(const BackedUpFile& directory) {
-  absl::Status status = SetLocalAttributes(current(), ".", directories_.back(), directory);
+  absl::Status status = SetLocalAttributes(current(), ".", directories_.back(), directory, acls_);
   directories_.pop_back();
   return status;
 }
@@ -158,7 +176,7 @@ absl::Status LocalSink::CloseFile(int parent, const std::string& name, const Bac
       CheckCall(!file_.valid() || ::ftruncate(file_.get(), size) == 0, "set the size"));
   file_name_.clear();
   const FileDescriptor opened = std::exchange(file_, FileDescriptor());
-  absl::Status status = SetLocalAttributes(parent, name.c_str(), opened, file);
+  absl::Status status = SetLocalAttributes(parent, name.c_str(), opened, file, acls_);
   if (file.has_hard_links()) {
     const std::string link = absl::StrCat(file.inode);
     status.Update(CheckCall(::linkat(parent, name.c_str(), links_.get(), link.c_str(), 0) == 0,

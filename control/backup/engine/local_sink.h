@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/acl/file_acls.h"
 #include "control/backup/engine/file_walker.h"
 #include "control/web/object_store/descriptor.h"
 
@@ -40,6 +41,7 @@ class LocalSink final : public FileSink {
   absl::Status CloseFile(int parent, const std::string& name, const BackedUpFile& file);
   absl::Status RemoveLinkDirectory();
 
+  acl::FileAcls acls_;
   std::vector<FileDescriptor> directories_;
   // Has a name, its inode number, for each complete file with hard links. That needs no memory.
   // Staged files wait here too.

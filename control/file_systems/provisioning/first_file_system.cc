@@ -30,6 +30,7 @@ absl::StatusOr<std::string> CreateFirst(const ApiServices& services, bool any_so
   request.body["CreationToken"] = efs_keys::kFirstFileSystemToken;  // so it is made only once
   request.body["Encrypted"] = services.root_key != nullptr;
   request.body["BackupByDefault"] = true;
+  request.body["Acls"] = true;
   request.body["SourcePorts"] = any_source_port ? metadata::kAnyPort : metadata::kPrivilegedPorts;
   const ApiResult result = create->run(request);
   if (const auto* reply = std::get_if<ApiReply>(&result)) {

@@ -317,6 +317,7 @@ class DestinationStep {
     request.mutable_read()->set_after(after);
     request.mutable_read()->set_snapshot(state().sync().snapshot().id());
     request.mutable_read()->set_allow_lost(true);
+    request.mutable_read()->set_knows_acls(true);
     *request.mutable_read()->mutable_retry() = state().sync().base_lost().ranges();
     const auto response = Call(std::move(request));
     if (!response.ok()) return response.status();

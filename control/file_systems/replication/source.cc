@@ -20,6 +20,7 @@
 #include "control/file_systems/replication/replica_homes.h"
 #include "control/file_systems/snapshots/retention.h"
 #include "control/file_systems/transfer/read_changes.h"
+#include "metadata/contract/change_rows.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -95,6 +96,11 @@ class SyncSource {
     const auto batch =
         starts == 0 ? ReadChanges(*context, range) : ListBatchStarts(*context, range, starts);
     if (!batch.ok()) return batch.status();
+    if (!request.knows_acls() && std::ranges::any_of(batch->rows(), metadata::BringsAcls)) {
+      return absl::FailedPreconditionError(
+          "The source has files with ACLs, which the destination's release cannot store. Upgrade "
+          "the destination's cluster.");
+    }
     return batch->SerializeAsString();
   }
 

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "common/acl/stored.h"
 #include "common/return_if_error.h"
 #include "common/shards.h"
 #include "control/file_systems/transfer/path_finder.h"
@@ -28,7 +29,8 @@ bool IsModifiedForUsers(const pb::InodeRecord& before, const pb::InodeRecord& af
   if (before.nlink() == 0 || after.nlink() == 0 || before.generation() != after.generation())
     return false;
   const auto attributes = [](const pb::InodeRecord& file) {
-    return std::tuple(file.mode(), file.uid(), file.gid(), file.xattr_bytes());
+    return std::tuple(file.mode(), file.uid(), file.gid(), file.xattr_bytes(),
+                      acl::AclsOf(file).access, acl::AclsOf(file).defaults);
   };
   if (attributes(before) != attributes(after)) return true;
   const auto differ = [](const pb::Timestamp& a, const pb::Timestamp& b) {

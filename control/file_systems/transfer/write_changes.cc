@@ -10,6 +10,7 @@
 #include "control/file_systems/transfer/shard_calls.h"
 #include "control/file_systems/transfer/windowed_calls.h"
 #include "metadata/contract/change_rows.h"
+#include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {
@@ -163,6 +164,8 @@ absl::Status WriteChanges(const TransferContext& context, FileSystemId shard,
                           const std::function<absl::Status()>& await_turn) {
   const pb::TransferState& state = transfer.state();
   OPENEFS_RETURN_IF_ERROR(metadata::CheckChangeBatch(shard, batch));
+  if (!transfer.takes_acls() && std::ranges::any_of(batch.rows(), metadata::BringsAcls))
+    return metadata::RequireFeature(metadata::kStoringAcls, metadata::kOldestServedRules);
   pb::Operation operation;
   pb::ApplyRows& apply = *operation.mutable_apply_rows();
   apply.set_number(state.number());

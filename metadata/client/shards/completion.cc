@@ -57,9 +57,10 @@ Task<absl::Status> DropHiddenSnapshots(ShardClient& client, const pb::SegmentReq
 
 // The page ends before an entry whose file is gone: another file may have its name by now.
 Task<absl::Status> AddAttributes(ShardClient& client, const pb::SegmentRequest& request,
-                                 bool want_usage, pb::ReadDirResult* page) {
+                                 const pb::ReadDir& read, pb::ReadDirResult* page) {
   pb::Operation get;
-  get.mutable_get_attr()->set_want_usage(want_usage);
+  get.mutable_get_attr()->set_want_usage(read.want_usage());
+  get.mutable_get_attr()->set_want_acls(read.want_acls());
   std::vector<int> lacking;
   std::vector<pb::SegmentRequest> questions;
   for (int i = 0; i < page->entries_size(); ++i) {
@@ -91,8 +92,7 @@ Task<absl::Status> CompletePage(ShardClient& client, const pb::SegmentRequest& r
       const absl::Status filtered = co_await DropHiddenSnapshots(client, request, page);
       if (!filtered.ok()) co_return filtered;
     }
-    const absl::Status added =
-        co_await AddAttributes(client, request, operation.read_dir().want_usage(), page);
+    const absl::Status added = co_await AddAttributes(client, request, operation.read_dir(), page);
     if (!added.ok() || page->end() || !page->entries().empty()) co_return added;
     if (page->resume_cookie() != 0) co_return absl::OkStatus();
     if (page->next_part() != 0) operation.mutable_read_dir()->set_cookie(page->next_part());

@@ -79,6 +79,7 @@
 #include "metadata/ops/migration/set_residence.h"
 #include "metadata/ops/migration/take_rows.h"
 #include "metadata/ops/namespace/access.h"
+#include "metadata/ops/namespace/acls.h"
 #include "metadata/ops/namespace/create.h"
 #include "metadata/ops/namespace/get_attr.h"
 #include "metadata/ops/namespace/get_file.h"
@@ -412,7 +413,8 @@ const OperationRow* FindOperation(const pb::Operation& operation) {
 
 uint32_t SinceRules(const pb::Operation& operation) {
   const OperationRow* row = FindOperation(operation);
-  return row == nullptr ? 0 : row->since_rules;
+  if (row == nullptr) return 0;
+  return AsksForExtendedAcls(operation) ? kRulesAcls : row->since_rules;
 }
 
 absl::string_view OperationName(const pb::Operation& operation) {

@@ -15,7 +15,7 @@ pb::FsError CheckMayReadData(OperationContext& context, const pb::Stateid& state
   const pb::FsError state = CheckIoState(context, stateid, inode.Ref(), false, &checked);
   if (state != pb::FS_OK || checked) return state;
   // A client has to read a program of mode 0111 in order to run it.
-  const bool allowed = Granted(context.credentials, inode.record, kMayRead | kMayExecute) != 0;
+  const bool allowed = MayReadData(context.credentials, inode.record);
   return allowed ? pb::FS_OK : pb::FS_ACCESS;
 }
 

@@ -17,19 +17,14 @@ constexpr uint32_t kDelete = 0x10;
 constexpr uint32_t kExecute = 0x20;
 
 // Changing a directory needs search permission besides.
-uint32_t ForDirectory(uint32_t mode) {
+uint32_t AccessTo(const pb::Credentials& who, const Inode& inode, bool is_writable) {
+  const auto permits = [&](uint32_t wanted) { return Permits(who, inode.record, wanted); };
+  const bool is_directory = inode.IsDirectory();
   uint32_t access = 0;
-  if (mode & kMayRead) access |= kRead;
-  if (mode & kMayExecute) access |= kLookup;
-  if ((mode & kMayWrite) && (mode & kMayExecute)) access |= kModify | kExtend | kDelete;
-  return access;
-}
-
-uint32_t ForOthers(uint32_t mode) {
-  uint32_t access = 0;
-  if (mode & kMayRead) access |= kRead;
-  if (mode & kMayWrite) access |= kModify | kExtend;
-  if (mode & kMayExecute) access |= kExecute;
+  if (permits(kMayRead)) access |= kRead;
+  if (permits(kMayExecute)) access |= is_directory ? kLookup : kExecute;
+  if (is_writable && permits(kMayWrite | (is_directory ? kMayExecute : 0)))
+    access |= kModify | kExtend | (is_directory ? kDelete : 0);
   return access;
 }
 
@@ -45,10 +40,9 @@ pb::FsError AccessOp::Apply(OperationContext& context, const Request& request,
                             pb::OperationResult* result) {
   Inode inode;
   if (pb::FsError error = LoadCurrent(context, &inode); error != pb::FS_OK) return error;
-  uint32_t mode = Granted(context.credentials, inode.record, kMayRead | kMayWrite | kMayExecute);
-  if (inode.snapshot != 0 || LoadSnapshotHead(context.txn, inode.fs).read_only())
-    mode &= ~kMayWrite;
-  result->set_access(request.mask() & (inode.IsDirectory() ? ForDirectory(mode) : ForOthers(mode)));
+  const bool is_writable =
+      inode.snapshot == 0 && !LoadSnapshotHead(context.txn, inode.fs).read_only();
+  result->set_access(request.mask() & AccessTo(context.credentials, inode, is_writable));
   if (context.environment.rules >= kRulesMinorZero) {
     result->set_known_access(request.mask() & KnownOf(inode));
   }

@@ -1,6 +1,7 @@
 #include "metadata/ops/namespace/attributes.h"
 
 #include "common/limits.h"
+#include "metadata/ops/namespace/acls.h"
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/rules.h"
 #include "metadata/schema/extents.h"
@@ -59,8 +60,9 @@ pb::FsError CheckTimes(const pb::Credentials& who, const pb::AttributeChange& ch
 
 pb::FsError CheckChange(const pb::Credentials& who, const pb::AttributeChange& change,
                         const pb::InodeRecord& file, uint32_t rules) {
-  if (!ValidTimes(change, rules)) return pb::FS_INVAL;
-  const bool needs_owner = change.has_mode() || SetsBirthTime(change, rules);
+  if (!ValidTimes(change, rules) || !FitsAcls(change, file, rules)) return pb::FS_INVAL;
+  const bool needs_owner =
+      change.has_mode() || SetsAcls(change, rules) || SetsBirthTime(change, rules);
   if (needs_owner && !OwnerOrSuperuser(who, file)) return pb::FS_PERM;
   if (pb::FsError error = CheckOwnerChange(who, change, file); error != pb::FS_OK) return error;
   return CheckTimes(who, change, file);
@@ -88,9 +90,13 @@ uint32_t DefaultMode(pb::FileType type) {
 
 }  // namespace
 
+bool ChangesPermissions(const pb::AttributeChange& change, uint32_t rules) {
+  return change.has_mode() || change.has_uid() || change.has_gid() || SetsAcls(change, rules);
+}
+
 bool ChangesAnything(const pb::AttributeChange& change, uint32_t rules) {
-  return change.has_mode() || change.has_uid() || change.has_gid() || change.has_atime() ||
-         change.has_mtime() || SetsBirthTime(change, rules);
+  return ChangesPermissions(change, rules) || change.has_atime() || change.has_mtime() ||
+         SetsBirthTime(change, rules);
 }
 
 pb::FsError ChangeAttributes(OperationContext& context, const pb::AttributeChange& change,
@@ -106,8 +112,13 @@ pb::FsError ChangeAttributes(OperationContext& context, const pb::AttributeChang
   if (change.has_uid()) record.set_uid(change.uid());
   if (change.has_gid()) record.set_gid(change.gid());
   if (change.has_mode() && record.type() != pb::SYMLINK) {
-    record.set_mode(AllowedMode(who, change.mode(), record.gid()));
+    record.set_mode(AllowedMode(who, LimitFirstMode(record, change.mode()), record.gid()));
     if (clears_set_id) record.set_mode(ModeWithoutSetId(who, record, rules));
+  }
+  record.clear_inherited_mode();
+  if (SetsAcls(change, rules)) {
+    SetAcls(change.acls(), &record);
+    record.set_mode(AllowedMode(who, record.mode(), record.gid()));
   }
   SetTimes(context.environment, change, &record);
   TouchStatus(context.environment, inode);
@@ -115,10 +126,11 @@ pb::FsError ChangeAttributes(OperationContext& context, const pb::AttributeChang
 }
 
 pb::FsError InitializeAttributes(OperationContext& context, const pb::AttributeChange& attributes,
-                                 Inode* inode) {
-  if (!ValidTimes(attributes, context.environment.rules)) return pb::FS_INVAL;
+                                 const Inode& directory, Inode* inode) {
+  const uint32_t rules = context.environment.rules;
   const pb::Credentials& who = context.credentials;
   pb::InodeRecord& record = inode->record;
+  if (!ValidTimes(attributes, rules) || !FitsAcls(attributes, record, rules)) return pb::FS_INVAL;
   pb::FsError error = CheckOwnerChange(who, attributes, record);
   if (error != pb::FS_OK) return error;
   if (attributes.has_uid()) record.set_uid(attributes.uid());
@@ -126,6 +138,11 @@ pb::FsError InitializeAttributes(OperationContext& context, const pb::AttributeC
   const uint32_t mode = attributes.has_mode() ? attributes.mode() : DefaultMode(record.type());
   record.set_mode(record.type() == pb::SYMLINK ? kSymlinkMode
                                                : AllowedMode(who, mode, record.gid()));
+  if (SetsAcls(attributes, rules)) {  // RFC 8881 6.4.3: it takes the place of what is inherited
+    SetAcls(attributes.acls(), &record);
+  } else {
+    InheritAcls(directory.record, attributes, &record);
+  }
   if (attributes.has_size() && inode->IsRegular()) {
     if (attributes.size() > kMaxFileBytes) return pb::FS_FBIG;
     record.set_size(attributes.size());

@@ -201,7 +201,7 @@ pb::FsError CreateEntry(OperationContext& context, Inode* directory, absl::strin
     child->record.set_named_in(WholeDirectory(directory->id));
   }
   SetOwner(context, *directory, child);
-  pb::FsError error = InitializeAttributes(context, attributes, child);
+  pb::FsError error = InitializeAttributes(context, attributes, *directory, child);
   if (error != pb::FS_OK) return error;
   InheritSetGid(*directory, child);
   if (type == pb::DIRECTORY) ApplyDefaultQuota(context, *directory, child);

@@ -1,6 +1,8 @@
-// Who may do what: POSIX mode bits, groups, the sticky bit. User 0 may do everything (EFS calls it
-// no_root_squash), except that it executes only what somebody may execute.
+// Who may do what: POSIX mode bits and ACLs, groups, the sticky bit. User 0 may do everything (EFS
+// calls it no_root_squash), except that it executes only what somebody may execute.
 #pragma once
+
+#include <optional>
 
 #include "metadata/state/credentials.h"
 #include "proto/common.pb.h"
@@ -20,8 +22,19 @@ inline constexpr uint32_t kModeBits = 07777;
 
 bool OwnerOrSuperuser(const pb::Credentials& who, const pb::InodeRecord& file);
 
-// Of `wanted` (kMay...), what `who` is granted.
-uint32_t Granted(const pb::Credentials& who, const pb::InodeRecord& file, uint32_t wanted);
+struct AccessVerdict {
+  bool permits = false;
+  std::optional<uint32_t> as_member_of = {};  // the group whose rights have decided
+};
+// Whether `who` is granted all of `wanted` (kMay...). Every check of a permission comes here.
+AccessVerdict JudgeAccess(const pb::Credentials& who, const pb::InodeRecord& file, uint32_t wanted);
+
+inline bool Permits(const pb::Credentials& who, const pb::InodeRecord& file, uint32_t wanted) {
+  return JudgeAccess(who, file, wanted).permits;
+}
+
+// Who may execute a file may read it: the server cannot tell the two apart.
+bool MayReadData(const pb::Credentials& who, const pb::InodeRecord& file);
 
 // FS_ACCESS unless everything wanted is granted.
 [[nodiscard]] pb::FsError CheckMode(const pb::Credentials& who, const pb::InodeRecord& file,

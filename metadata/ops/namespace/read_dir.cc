@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/acl/stored.h"
 #include "common/check.h"
 #include "common/shards.h"
 #include "common/snapshots.h"
@@ -23,6 +24,11 @@ constexpr uint32_t kMaxEntries = 16'384;
 constexpr size_t kEntryBytes = 24;
 constexpr size_t kAttributeBytes = 160;
 
+size_t AclBytesOf(const pb::Attributes& file) {
+  return (file.has_acl() ? file.acl().ByteSizeLong() : 0) +
+         (file.has_default_acl() ? file.default_acl().ByteSizeLong() : 0);
+}
+
 class Page {
  public:
   Page(const pb::ReadDir& request, pb::ReadDirResult* result)
@@ -35,6 +41,7 @@ class Page {
   bool Fits(const pb::DirentRecord& entry) {
     const auto count = static_cast<uint32_t>(result_->entries_size());
     bytes_ += entry_bytes_ + entry.name().size();
+    if (count > 0) bytes_ += AclBytesOf(result_->entries().rbegin()->attributes());
     return count == 0 || (count < max_entries_ && bytes_ <= max_bytes_);
   }
 
@@ -54,7 +61,7 @@ bool MaySeeFiles(const OperationContext& context, const Inode& directory) {
 }
 
 // The metadata client asks for what takes other shards, or waits for a transaction.
-void AddAttributes(const Transaction& txn, const Inode& directory,
+void AddAttributes(const Transaction& txn, const Inode& directory, bool wants_acls,
                    pb::ReadDirResult::Entry* entry) {
   const pb::FileRef& named = entry->file();
   Inode file;
@@ -64,7 +71,9 @@ void AddAttributes(const Transaction& txn, const Inode& directory,
   file.entered_at = named.entered_at();
   OPENEFS_CHECK(is_here || IsSharded(directory.fs) || directory.view != nullptr);
   entry->set_lacks_attributes(!is_here || file.record.spread() || file.record.has_intent());
-  if (!entry->lacks_attributes()) FillAttributes(file, entry->mutable_attributes());
+  if (entry->lacks_attributes()) return;
+  FillAttributes(file, entry->mutable_attributes());
+  if (wants_acls) acl::CopyAcls(file.record, entry->mutable_attributes());
 }
 
 // The names of a spread directory are listed first, then those of its parts.
@@ -81,7 +90,7 @@ void AddToPage(const Transaction& txn, const Inode& directory, const pb::ReadDir
   added->set_cookie(entry.cookie());
   added->set_name(entry.name());
   *added->mutable_file() = EntryRef(directory, entry);
-  if (request.want_attributes()) AddAttributes(txn, directory, added);
+  if (request.want_attributes()) AddAttributes(txn, directory, request.want_acls(), added);
   if (request.want_usage()) added->mutable_attributes()->set_fs_bytes_used(fs_bytes_used);
 }
 

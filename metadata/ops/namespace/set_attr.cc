@@ -34,8 +34,7 @@ pb::FsError SetAttrOp::Apply(OperationContext& context, const Request& request,
   if (pb::FsError error = LoadCurrent(context, &inode); error != pb::FS_OK) return error;
   const pb::FileAuditEvent::Permissions before = PermissionsOf(inode);
   const pb::AttributeChange& change = request.change();
-  if (change.has_mode() || change.has_uid() || change.has_gid())
-    RememberPermissions(context, inode);
+  if (ChangesPermissions(change, context.environment.rules)) RememberPermissions(context, inode);
   // Size first: a mode in the same request has the last word on the set-id bits.
   if (request.change().has_size()) {
     if (pb::FsError error = SetSize(context, request, &inode); error != pb::FS_OK) return error;

@@ -14,8 +14,7 @@ pb::FsError FindOpen(OperationContext& context, const pb::Stateid& stateid, Held
   const uint64_t unknown = UnknownLeasedOpen(context, stateid);
   Inode file;
   if (unknown != 0 && MayHaveLostOpens(context, current) &&
-      LoadCurrent(context, &file) == pb::FS_OK &&
-      Granted(context.credentials, file.record, kMayRead | kMayExecute) != 0) {
+      LoadCurrent(context, &file) == pb::FS_OK && MayReadData(context.credentials, file.record)) {
     pb::LeasedOpen lost;
     lost.set_client_id(context.client_id);
     lost.set_state(unknown);

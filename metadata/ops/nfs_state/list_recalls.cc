@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "metadata/contract/mode_classes.h"
 #include "metadata/contract/stateid.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/delegation_table.h"
@@ -47,9 +46,8 @@ void ListHeld(const OperationContext& context, const pb::ListRecalls& request,
     const Delegation delegation = LoadDelegation(context.txn, id);
     if (delegation.record.revoked()) continue;
     const pb::FileRef& file = delegation.record.file();
-    const bool is_spared =
-        request.only_private() &&
-        IsPublic(MustLoad(context.txn, file.fs_id(), file.inode()).record.mode());
+    const bool is_spared = request.only_private() &&
+                           MustLoad(context.txn, file.fs_id(), file.inode()).Classes().IsPublic();
     if (!is_spared) AddRecall(delegation, list);
   }
 }

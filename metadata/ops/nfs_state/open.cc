@@ -2,9 +2,11 @@
 
 #include <optional>
 
+#include "common/acl/stored.h"
 #include "common/check.h"
 #include "common/crc64.h"
 #include "metadata/contract/named_states.h"
+#include "metadata/ops/namespace/acls.h"
 #include "metadata/ops/namespace/attributes.h"
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/ops/namespace/permission.h"
@@ -79,6 +81,7 @@ pb::FsError CreateFile(OperationContext& context, const pb::Open& request, Inode
   if (error != pb::FS_OK) return error;
   if (request.create_mode() == pb::Open::EXCLUSIVE) {
     target->file.record.set_exclusive_verifier(CreationVerifier(context, request));
+    AwaitFirstMode(directory->record, request.attributes(), &target->file.record);
     StoreInode(context.txn, &target->file);
   }
   target->created = true;
@@ -116,15 +119,18 @@ bool Truncates(const pb::Open& request) {
 
 // Who may execute a file may read it: the server cannot tell the two apart (18.16.3 leaves it to
 // ACCESS, and Linux asks that).
+AccessVerdict JudgeOpen(const pb::Credentials& who, const pb::Open& request,
+                        const pb::InodeRecord& file) {
+  const bool writes = (request.share_access() & kShareWrite) != 0 || Truncates(request);
+  uint32_t wanted = writes ? kMayWrite : 0;
+  if ((request.share_access() & kShareRead) != 0)
+    wanted |= Permits(who, file, kMayRead) ? kMayRead : kMayExecute;
+  return JudgeAccess(who, file, wanted);
+}
+
 pb::FsError CheckPermission(const OperationContext& context, const pb::Open& request,
                             const Inode& file) {
-  const pb::Credentials& who = context.credentials;
-  if ((request.share_access() & kShareRead) != 0 &&
-      Granted(who, file.record, kMayRead | kMayExecute) == 0) {
-    return pb::FS_ACCESS;
-  }
-  const bool writes = (request.share_access() & kShareWrite) != 0 || Truncates(request);
-  return writes ? CheckMode(who, file.record, kMayWrite) : pb::FS_OK;
+  return JudgeOpen(context.credentials, request, file.record).permits ? pb::FS_OK : pb::FS_ACCESS;
 }
 
 // Whether those who read the file by a delegation must know (10.4).
@@ -198,11 +204,12 @@ void AddShares(const pb::Open& request, pb::StateRecord* record) {
 
 // What the caller must keep for the open's access to last (metadata/state/access_check.h). A file's
 // owner needs nothing, since the owner could change the mode.
-pb::OpenGrounds GroundsOf(const pb::Credentials& who, const pb::InodeRecord& file) {
+pb::OpenGrounds GroundsOf(const pb::Credentials& who, const pb::Open& request,
+                          const pb::InodeRecord& file) {
   pb::OpenGrounds grounds;
   grounds.set_as_superuser(IsSuperuser(who));
-  if (!IsSuperuser(who) && who.uid() != file.uid() && InGroup(who, file.gid())) {
-    grounds.set_as_member_of(file.gid());
+  if (const std::optional<uint32_t> gid = JudgeOpen(who, request, file).as_member_of) {
+    grounds.set_as_member_of(*gid);
     grounds.set_opened_by(who.uid());
   }
   return grounds;
@@ -211,7 +218,7 @@ pb::OpenGrounds GroundsOf(const pb::Credentials& who, const pb::InodeRecord& fil
 void NoteGrounds(const OperationContext& context, const pb::Open& request, const Target& target,
                  pb::StateRecord* open) {
   if (context.environment.rules < kRulesRevokedRights) return;
-  AddGrounds(GroundsOf(context.credentials, target.file.record), open);
+  AddGrounds(GroundsOf(context.credentials, request, target.file.record), open);
   if (OwnerOrSuperuser(context.credentials, target.file.record)) return;
   // Linux cannot give a delegation back if its claim is refused.
   if (request.has_delegation() && CheckPermission(context, request, target.file) != pb::FS_OK) {
@@ -266,6 +273,7 @@ bool MayReclaimUnknown(const OperationContext& context, const pb::Open& request,
     target->file.record.set_mode(former.mode());
     target->file.record.set_uid(former.uid());
     target->file.record.set_gid(former.gid());
+    acl::CopyAccessAcl(former, &target->file.record);
     if (CheckPermission(context, request, target->file) == pb::FS_OK) return true;
   }
   return false;
@@ -342,7 +350,7 @@ pb::FsError CheckOpenForReading(OperationContext& context, const pb::CheckOpen& 
   if (error != pb::FS_OK) return error;
   if (FindDenial(context, target.file.Ref(), kShareRead)) return pb::FS_SHARE_DENIED;
   *answer->mutable_change() = target.change;
-  *answer->mutable_grounds() = GroundsOf(context.credentials, target.file.record);
+  *answer->mutable_grounds() = GroundsOf(context.credentials, request, target.file.record);
   SetCurrent(context, target.file.Ref());
   return pb::FS_OK;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "common/acl/stored.h"
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
@@ -31,6 +32,7 @@ void TakeOwnerAndMode(const pb::InodeRecord& from, pb::InodeRecord* record) {
   record->set_mode(from.mode());
   record->set_uid(from.uid());
   record->set_gid(from.gid());
+  acl::CopyAcls(from, record);
 }
 
 // The counts of its entries follow from the names. Times that mean "now" are this group's.

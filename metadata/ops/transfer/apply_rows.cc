@@ -46,6 +46,8 @@ absl::Status CheckAppliedRows(const OperationContext& context, const pb::ApplyRo
       return InvalidChange(change.key(), "too much inline data");
     if (context.environment.rules < kRulesFencedCopies && IsLostExtent(change))
       return InvalidChange(change.key(), "a malformed extent");
+    if (context.environment.rules < kRulesAcls && BringsAcls(change))
+      return InvalidChange(change.key(), "a malformed inode");
     if (IsPartOfBlob(context, row) && !LiesInItsBlob(row))
       return InvalidChange(change.key(), "an extent outside its pack");
     OPENEFS_RETURN_IF_ERROR(

@@ -10,6 +10,8 @@ pb::FsError ReadTransferOp::Apply(OperationContext& context, const Request&,
   const pb::FsError error = ReportTransfer(context, result);
   if (error == pb::FS_OK && context.environment.rules >= kRulesPackedTransfers)
     result->mutable_transfer()->set_takes_packs(true);
+  if (error == pb::FS_OK && context.environment.rules >= kRulesAcls)
+    result->mutable_transfer()->set_takes_acls(true);
   return error;
 }
 

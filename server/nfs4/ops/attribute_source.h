@@ -15,10 +15,10 @@ namespace openefs::nfs4 {
 // outdated, the attribute that comes with the grant is one that the client has not seen.
 inline uint64_t ChangeOffsetOf(const CompoundContext& context, const pb::Attributes& file) {
   constexpr uint64_t kUnseen = uint64_t{1} << 61;
+  const metadata::ModeClasses classes{file.mode(), file.gid(), file.mode_has_mask()};
   const bool is_doubtful =
-      context.has_delegated && context.session->granted.MayKeepOldAnswers(file.mode(), file.gid());
-  return context.exported->ChangeOffset(metadata::DecidingGid(file.mode(), file.gid())) +
-         (is_doubtful ? kUnseen : 0);
+      context.has_delegated && context.session->granted.MayKeepOldAnswers(classes);
+  return context.exported->ChangeOffset(classes.DecidingGid()) + (is_doubtful ? kUnseen : 0);
 }
 
 inline AttributeSource SourceOf(const CompoundContext& context, const pb::Attributes& attributes) {
@@ -31,7 +31,18 @@ inline AttributeSource SourceOf(const CompoundContext& context, const pb::Attrib
           &services.free_space(),
           context.exported->zone,
           context.exported->has_lifecycle,
-          ChangeOffsetOf(context, attributes)};
+          ChangeOffsetOf(context, attributes),
+          context.exported->offers_acls};
+}
+
+inline AttributeMask SupportedIn(const CompoundContext& context) {
+  return SupportedAttributes(context.minor_version, context.exported->offers_acls);
+}
+
+inline void PlanGetAttr(const AttributeMask& wanted, pb::GetAttr* get) {
+  get->set_want_usage(wanted.Intersects(UsageAttributes()));
+  get->set_want_quotas(get->want_usage());
+  get->set_want_acls(wanted.Has(FATTR4_ACL));
 }
 
 }  // namespace openefs::nfs4

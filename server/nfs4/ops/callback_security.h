@@ -1,8 +1,8 @@
 // callback_sec_parms4 (RFC 8881 18.36): as whom callbacks are made.
 #pragma once
 
+#include "common/xdr/xdr.h"
 #include "proto/metadata.pb.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 

@@ -5,10 +5,12 @@
 namespace openefs::nfs4 {
 namespace {
 
-nfsstat4 CheckMask(const AttributeMask& mask, uint32_t minor_version) {
-  if (!mask.Within(SupportedAttributes(minor_version))) return NFS4ERR_ATTRNOTSUPP;
+nfsstat4 CheckMask(const AttributeMask& mask, const AttributeMask& supported) {
+  if (!mask.Within(supported)) return NFS4ERR_ATTRNOTSUPP;
   // RFC 8881 18.31.3 p4
-  if (mask.Has(FATTR4_RDATTR_ERROR) || mask.Intersects(SetOnlyAttributes())) return NFS4ERR_INVAL;
+  if (mask.Has(FATTR4_RDATTR_ERROR) || mask.Has(FATTR4_MODE_UMASK) ||
+      mask.Intersects(SetOnlyAttributes()))
+    return NFS4ERR_INVAL;
   return NFS4_OK;
 }
 
@@ -21,12 +23,11 @@ void CompareAttributes::DecodeInto(xdr::Reader& reader, CompareAttributes* opera
 }
 
 nfsstat4 CompareAttributes::Check(CompoundContext& context) {
-  return CheckMask(mask_, context.minor_version);
+  return CheckMask(mask_, SupportedIn(context));
 }
 
 void CompareAttributes::Plan(CompoundContext&, pb::Operation* operation) {
-  operation->mutable_get_attr()->set_want_usage(mask_.Intersects(UsageAttributes()));
-  operation->mutable_get_attr()->set_want_quotas(operation->get_attr().want_usage());
+  PlanGetAttr(mask_, operation->mutable_get_attr());
 }
 
 nfsstat4 CompareAttributes::Encode(CompoundContext& context, const pb::OperationResult& result,

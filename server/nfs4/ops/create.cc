@@ -3,6 +3,7 @@
 #include "server/nfs4/arguments.h"
 #include "server/nfs4/attributes.h"
 #include "server/nfs4/operation_table.h"
+#include "server/nfs4/ops/attribute_source.h"
 #include "server/nfs4/synchronous_operation.h"
 
 namespace openefs::nfs4 {
@@ -47,7 +48,7 @@ class Create final : public SynchronousOperation {
 
  protected:
   nfsstat4 Check(CompoundContext& context) override {
-    return FirstError({argument_status_, attributes_.StatusIn(context.minor_version)});
+    return FirstError({argument_status_, attributes_.StatusIn(SupportedIn(context))});
   }
   nfsstat4 Encode(CompoundContext& context, const pb::OperationResult& result,
                   xdr::Writer& reply) override;

@@ -14,6 +14,12 @@ constexpr uint64_t NameBytes(size_t name) { return 8 + 4 + (name + 3) / 4 * 4; }
 
 }  // namespace
 
+bool NeedsAttributes(const CompoundContext& context, const AttributeMask& wanted) {
+  // Those of NFSv4.2 are the same for all files.
+  const AttributeMask known = SupportedAttributes(1, context.exported->offers_acls);
+  return !(wanted & known).Within(DirectoryEntryAttributes());
+}
+
 uint32_t LeastEntryBytes(const CompoundContext& context, const AttributeMask& wanted) {
   const pb::Attributes least;
   xdr::Writer scratch;
@@ -25,7 +31,7 @@ DirectoryList::DirectoryList(const CompoundContext& context, const AttributeMask
                              Limits limits, xdr::Writer& writer)
     : context_(context),
       wanted_(wanted),
-      needs_attributes_(!(wanted & SupportedAttributes()).Within(DirectoryEntryAttributes())),
+      needs_attributes_(NeedsAttributes(context, wanted)),
       limits_(limits),
       writer_(writer),
       begin_(writer.size() - kVerifierBytes) {}

@@ -3,9 +3,9 @@
 
 #include <cstdint>
 
+#include "common/xdr/xdr.h"
 #include "proto/metadata.pb.h"
 #include "server/nfs4/attributes.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 
@@ -16,6 +16,9 @@ inline constexpr uint32_t kEmptyListBytes = 8 + 4 + 4;
 
 // Cookie, length of the name and one to four bytes of it: what dircount counts.
 inline constexpr uint32_t kLeastNameBytes = 8 + 4 + 4;
+
+// Whether a directory entry alone does not tell all that is wanted.
+bool NeedsAttributes(const CompoundContext& context, const AttributeMask& wanted);
 
 // The least an entry with these attributes can take.
 uint32_t LeastEntryBytes(const CompoundContext& context, const AttributeMask& wanted);

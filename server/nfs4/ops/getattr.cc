@@ -1,4 +1,5 @@
 // GETATTR (RFC 8881 18.7).
+#include "common/acl/aces.h"
 #include "server/nfs4/operation_table.h"
 #include "server/nfs4/ops/attribute_source.h"
 #include "server/nfs4/synchronous_operation.h"
@@ -13,6 +14,9 @@ class GetAttr final : public SynchronousOperation {
   static std::unique_ptr<Operation> Decode(xdr::Reader& reader);
 
   const OperationInfo& info() const override { return kInfo; }
+  uint32_t ReplyBytes() const override {
+    return kMaxAttributesBytes + (wanted_.Has(FATTR4_ACL) ? acl::kMaxAcesBytes : 0);
+  }
   void Plan(CompoundContext& context, pb::Operation* operation) override;
 
  protected:
@@ -33,9 +37,9 @@ std::unique_ptr<Operation> GetAttr::Decode(xdr::Reader& reader) {
   return operation;
 }
 
-void GetAttr::Plan(CompoundContext&, pb::Operation* operation) {
-  operation->mutable_get_attr()->set_want_usage(wanted_.Intersects(UsageAttributes()));
-  operation->mutable_get_attr()->set_want_quotas(operation->get_attr().want_usage());
+void GetAttr::Plan(CompoundContext& context, pb::Operation* operation) {
+  wanted_ = wanted_ & SupportedIn(context);
+  PlanGetAttr(wanted_, operation->mutable_get_attr());
 }
 
 nfsstat4 GetAttr::Encode(CompoundContext& context, const pb::OperationResult& result,

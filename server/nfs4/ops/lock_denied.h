@@ -1,10 +1,10 @@
 // LOCK4denied: who holds what a LOCK or LOCKT wanted (RFC 8881 18.10.2).
 #pragma once
 
+#include "common/xdr/xdr.h"
 #include "proto/metadata.pb.h"
 #include "server/nfs4/arguments.h"
 #include "server/nfs4/compound_context.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 

@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "common/xdr/xdr.h"
 #include "server/nfs4/compound_context.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 

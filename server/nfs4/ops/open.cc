@@ -5,6 +5,7 @@
 #include "server/nfs4/attributes.h"
 #include "server/nfs4/find_session.h"
 #include "server/nfs4/operation_table.h"
+#include "server/nfs4/ops/attribute_source.h"
 #include "server/nfs4/services.h"
 #include "server/nfs4/session_table.h"
 #include "server/nfs4/synchronous_operation.h"
@@ -205,7 +206,7 @@ nfsstat4 Open::Check(CompoundContext& context) {
   // period.
   const bool lacks_grace = open_.reclaim() && !context.is_in_doubt;
   return FirstError({argument_status_, lacks_grace ? NFS4ERR_NO_GRACE : NFS4_OK,
-                     attributes_.StatusIn(context.minor_version)});
+                     attributes_.StatusIn(SupportedIn(context))});
 }
 
 void Open::Plan(CompoundContext& context, pb::Operation* operation) {

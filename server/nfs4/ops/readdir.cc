@@ -78,7 +78,8 @@ void ReadDir::Plan(CompoundContext& context, pb::Operation* operation) {
   read->set_cookie(cookie_);
   read->set_max_entries(entries);
   read->set_max_bytes(max_count_);
-  read->set_want_attributes(!(wanted_ & SupportedAttributes()).Within(DirectoryEntryAttributes()));
+  read->set_want_attributes(NeedsAttributes(context, wanted_));
+  read->set_want_acls(wanted_.Has(FATTR4_ACL));
   read->set_want_usage(wanted_.Intersects(UsageAttributes()));
 }
 

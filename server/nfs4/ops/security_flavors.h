@@ -1,8 +1,8 @@
 // What SECINFO and SECINFO_NO_NAME answer: every flavor the RPC layer takes.
 #pragma once
 
+#include "common/xdr/xdr.h"
 #include "server/nfs4/compound_context.h"
-#include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
 

@@ -2,6 +2,7 @@
 #include "server/nfs4/arguments.h"
 #include "server/nfs4/attributes.h"
 #include "server/nfs4/operation_table.h"
+#include "server/nfs4/ops/attribute_source.h"
 #include "server/nfs4/synchronous_operation.h"
 
 namespace openefs::nfs4 {
@@ -21,7 +22,9 @@ class SetAttr final : public SynchronousOperation {
 
  protected:
   nfsstat4 Check(CompoundContext& context) override {
-    return attributes_.StatusIn(context.minor_version);
+    const bool is_for_new_files = attributes_.mask.Has(FATTR4_MODE_UMASK);  // RFC 8275 3
+    return FirstError(
+        {attributes_.StatusIn(SupportedIn(context)), is_for_new_files ? NFS4ERR_INVAL : NFS4_OK});
   }
   nfsstat4 Encode(CompoundContext& context, const pb::OperationResult& result,
                   xdr::Writer& reply) override;

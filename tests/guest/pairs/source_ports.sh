@@ -14,7 +14,7 @@ as_in_efs=${printed/X-mount.mkdir/X-mount.mkdir,noresvport}
 for version in 4.0 4.1; do
   said=$(in_guest "${as_in_efs/vers=4.1/vers=$version}" 2>&1) && fail "NFSv$version mounts with noresvport"
   [[ $said == *"access denied by server"* ]] || fail "mount says: $said"
-  in_guest "${printed/vers=4.1/vers=$version} && touch /mnt/efs/ports/$version && umount /mnt/efs/ports" || fail "the printed mount fails"
+  in_guest "${printed/vers=4.2/vers=$version} && touch /mnt/efs/ports/$version && umount /mnt/efs/ports" || fail "the printed mount fails"
 done
 echo "  checked: the printed mount works, and noresvport is refused"
 

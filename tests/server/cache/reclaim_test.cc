@@ -10,6 +10,7 @@
 #include "metadata/state/doubts.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/limits.h"
+#include "tests/common/acl/acl_of.h"
 #include "tests/server/cache/local_open_world.h"
 
 namespace openefs::metadata::testing {
@@ -183,6 +184,24 @@ TEST_CASE("reclaim: the permissions of the time of the open count, and no wider 
   CHECK(world.On(ReclaimOpen("o", 3)) == pb::FS_RECLAIM_BAD);
   ReclaimTheOpen(world);
   CHECK(world.Bytes() == "bytes");
+}
+
+TEST_CASE("reclaim: an open outlasts a new ACL, and an ACL that was there still counts") {
+  LocalOpenWorld world(7);
+  const auto set_acl = [&](const pb::FileRef& file, const std::string& entries) {
+    pb::Operation set;
+    *set.mutable_set_attr()->mutable_change()->mutable_acls() = acl::StoredAclsOfText(entries);
+    world.MustRun({PutFile(file), set});
+  };
+  const std::string not_for_seven = "u::6,u:7:0,g::4,m::4,o::4";
+  const pb::FileRef secret = world.MakeFile("secret", "hidden");
+  set_acl(secret, not_for_seven);
+  world.Crash();
+  set_acl(world.file, not_for_seven);
+  set_acl(secret, "u::6,g::0,o::0");
+  world.client.BeginReclaim();
+  CHECK(world.client.Last({PutFile(secret), ReclaimOpen()}).error() == pb::FS_RECLAIM_BAD);
+  ReclaimTheOpen(world);
 }
 
 TEST_CASE("reclaim: an open that has a row keeps its rights, and its seqids begin again") {

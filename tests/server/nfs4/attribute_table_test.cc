@@ -9,8 +9,8 @@
 #include "server/nfs4/attributes.h"
 #include "tests/server/ops/fixture.h"
 #include "tests/server/ops/wire.h"
+#include "tests/server/support/export_server.h"
 #include "tests/server/support/file_client.h"
-#include "tests/server/support/local_server.h"
 
 namespace openefs::nfs4 {
 namespace {
@@ -39,6 +39,8 @@ constexpr RfcAttribute kRfcAttributes[] = {
     {9, 4, "R"},                  // unique_handles
     {10, 4, "R"},                 // lease_time
     {11, 4, "R"},                 // rdattr_error
+    {12, kVariableSize, "RW"},    // acl
+    {13, 4, "R"},                 // aclsupport
     {15, 4, "R"},                 // cansettime
     {16, 4, "R"},                 // case_insensitive
     {17, 4, "R"},                 // case_preserving
@@ -74,6 +76,7 @@ constexpr RfcAttribute kRfcAttributes[] = {
     {55, 8, "R"},                 // mounted_on_fileid
     {75, kVariableSize, "R", 1},  // suppattr_exclcreat
     {77, 4, "R", 2},              // clone_blksize
+    {81, kVariableSize, "C", 2},  // mode_umask, only for creations (RFC 8275)
     {82, 4, "R", 2},              // xattr_support
 };
 
@@ -87,9 +90,19 @@ std::string BitmapOf(uint32_t number) {
 // Empty for an attribute that cannot be written.
 std::string WritableValue(uint32_t number) {
   const std::string time = Wire().U64(1'000'000'000).U32(number);
+  const auto allow = [](uint32_t rights, const char* who) -> std::string {
+    return Wire().U32(0).U32(0).U32(rights).Opaque(who);
+  };
   const std::map<uint32_t, std::string> values = {
       {FATTR4_SIZE, Wire().U64(77)},
+      {FATTR4_ACL, Wire()
+                       .U32(4)
+                       .Raw(allow(0x1601a1, "OWNER@"))
+                       .Raw(allow(0x120081, "12"))
+                       .Raw(allow(0x120080, "GROUP@"))
+                       .Raw(allow(0x120080, "EVERYONE@"))},
       {FATTR4_MODE, Wire().U32(0751)},
+      {FATTR4_MODE_UMASK, Wire().U32(0777).U32(0026)},
       {FATTR4_OWNER, Wire().Opaque("12")},
       {FATTR4_OWNER_GROUP, Wire().Opaque("34")},
       {FATTR4_TIME_ACCESS_SET, Wire().U32(SET_TO_CLIENT_TIME4).Raw(time)},
@@ -137,22 +150,33 @@ struct AttributeMount {
     return DecodeAttributeMask(reader);
   }
 
-  openefs::testing::LocalServer server;
+  AttributeMount() {
+    Export whole = server.Whole();
+    whole.offers_acls = true;
+    server.exports.Set(whole);
+  }
+
+  openefs::testing::ExportServer server;
   openefs::testing::FileClient files{server.port(), "client", 2};
 };
 
 TEST_CASE("attribute table: each minor version accepts and refuses what its RFC says") {
   testing::Fixture fixture;
   const uint32_t minor_version = fixture.context.minor_version = GENERATE(0, 1, 2);
+  auto exported = std::make_shared<Export>(*fixture.context.exported);
+  const bool offers_acls = exported->offers_acls = GENERATE(false, true);
+  fixture.context.exported = exported;
   for (uint32_t number = 0; number < AttributeMask::kWords * 32; ++number) {
     CAPTURE(minor_version, number);
     const auto* row = std::ranges::find(kRfcAttributes, number, &RfcAttribute::number);
-    const bool listed =
-        row != std::end(kRfcAttributes) && row->since_minor_version <= minor_version;
-    CHECK(SupportedAttributes(minor_version).Has(number) == listed);
+    const bool listed = row != std::end(kRfcAttributes) &&
+                        row->since_minor_version <= minor_version &&
+                        (offers_acls || (number != FATTR4_ACL && number != FATTR4_ACLSUPPORT));
+    CHECK(SupportedAttributes(minor_version, offers_acls).Has(number) == listed);
     nfsstat4 setting = NFS4ERR_ATTRNOTSUPP;
     if (listed) setting = row->access == "R" ? NFS4ERR_INVAL : NFS4_OK;
-    CHECK(fixture.Run(kSetAttrEntry, SetAttrWith(number)).status == setting);
+    CHECK(fixture.Run(kSetAttrEntry, SetAttrWith(number)).status ==
+          (listed && row->access == "C" ? NFS4ERR_INVAL : setting));
     CHECK(fixture.Run(kCreateEntry, MkdirWith(number, "new")).status == setting);
     CHECK(fixture.Run(kOpenEntry, OpenWith(number, "new", GUARDED4)).status == setting);
     CHECK(fixture.Run(kGetAttrEntry, BitmapOf(number)).status ==
@@ -180,13 +204,19 @@ TEST_CASE_METHOD(AttributeMount, "attribute table: SETATTR and each creation sto
     if (row.access == "R") continue;
     const auto check = [&](const std::string& path) {
       CAPTURE(row.number, path);
+      if (row.access == "C") {
+        CHECK(Get(path, FATTR4_MODE) == WritableValue(FATTR4_MODE));
+        return;
+      }
       // A write-only time is read as the attribute before it, without its time_how4.
       const bool write_only = row.access == "W";
       CHECK(Get(path, row.number - (write_only ? 1 : 0)) ==
             WritableValue(row.number).substr(write_only ? 4 : 0));
     };
-    Must("old", OP_SETATTR, SetAttrWith(row.number));
-    check("old");
+    if (row.access != "C") {
+      Must("old", OP_SETATTR, SetAttrWith(row.number));
+      check("old");
+    }
     const std::string name = std::to_string(row.number);
     for (const uint32_t mode : {UNCHECKED4, GUARDED4, EXCLUSIVE4_1}) {
       const std::string file = name + "." + std::to_string(mode);

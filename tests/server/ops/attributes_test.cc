@@ -253,7 +253,7 @@ TEST_CASE("attributes to set: all settable ones at once") {
   const AttributesToSet set = Decoded(Wire().Attributes({0x10, 0x450032}, values), &ok);
   REQUIRE(ok);
   CHECK(set.status == NFS4_OK);
-  CHECK(set.mask == SettableAttributes());
+  CHECK(set.mask == (SettableAttributes() & SupportedAttributes()));
   CHECK(set.change.size() == 7);
   CHECK(set.change.mode() == 0600);
   CHECK(set.change.uid() == 1);
@@ -267,7 +267,12 @@ TEST_CASE("attributes to set: what is refused, and how") {
     CHECK(ok);
     return set.status;
   };
-  CHECK(status({1u << FATTR4_ACL}, Hex("00000000")) == NFS4ERR_ATTRNOTSUPP);
+  CHECK(status({1u << FATTR4_ARCHIVE}, Hex("00000000")) == NFS4ERR_ATTRNOTSUPP);
+  CHECK(status({1u << FATTR4_ACL}, Wire().U32(1).U32(0).U32(0).U32(1).Opaque("bob")) ==
+        NFS4ERR_INVAL);
+  constexpr uint32_t kModeUmask = 1u << (FATTR4_MODE_UMASK - 64);
+  CHECK(status({0, 0, kModeUmask}, Wire().U32(0777).U32(01000)) == NFS4ERR_INVAL);
+  CHECK(status({0, 0x2, kModeUmask}, Wire().U32(0777).U32(0777).U32(0)) == NFS4ERR_INVAL);
   CHECK(status({0, 0, 0, 1}, "") == NFS4ERR_ATTRNOTSUPP);
   CHECK(status({0, 0, 1u << 10}, Hex("00000000 00000000")) == NFS4ERR_ATTRNOTSUPP);
   CHECK(status({1u << FATTR4_CHANGE}, Hex("00000000 00000000")) == NFS4ERR_INVAL);

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "common/buffer.h"
-#include "server/xdr/xdr.h"
+#include "common/xdr/xdr.h"
 
 namespace openefs::nfs4::testing {
 

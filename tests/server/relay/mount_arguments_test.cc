@@ -16,7 +16,7 @@ TEST_CASE("relay: options of fstab become flags and data of mount(2)") {
   CHECK(made->source == "127.130.0.1:/a b");
   CHECK(made->flags == MS_RDONLY);
   CHECK(made->data ==
-        "vers=4.1,rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2,vers=4.2,"
+        "vers=4.2,rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2,vers=4.2,"
         "context=\"a:s0:c1,ro\",proto=tcp,clientaddr=127.0.0.1,addr=127.130.0.1,port=299");
 }
 

@@ -4,7 +4,7 @@
 #include <random>
 #include <string>
 
-#include "server/xdr/xdr.h"
+#include "common/xdr/xdr.h"
 #include "tests/server/support/rpc_client.h"
 
 namespace openefs::rpc {

@@ -17,8 +17,8 @@
 #include <string_view>
 #include <vector>
 
+#include "common/xdr/xdr.h"
 #include "proto/nfs4.h"
-#include "server/xdr/xdr.h"
 #include "tests/server/support/rpc_client.h"
 
 namespace openefs::testing {

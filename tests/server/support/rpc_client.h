@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/xdr/xdr.h"
+#include "common/xdr/xdr.h"
 
 struct ssl_ctx_st;
 struct ssl_st;

@@ -53,6 +53,13 @@ struct BackupScenario : EngineWorld {
     file.record.mutable_atime()->set_nanoseconds(random.Next64() % 1'000);
     if (type == pb::REGULAR || type == pb::DIRECTORY)
       file.xattrs = {{"empty", ""}, {"large", random.Bytes(5'000)}};
+    // "inner" and "added" have none, though the first is made below a default ACL.
+    if (name == "outer" || name == "sparse" || name == "device") {
+      const pb::Acls acls =
+          acl::StoredAclsOfText("u::7,u:2:7,g::0,m::5,o::1,d:u::7,d:g::1,d:g:3:7,d:m::7,d:o::0");
+      acl::SetAccessAcl(acls.access(), &file.record);
+      if (type == pb::DIRECTORY) *file.record.mutable_default_acl() = acls.default_acl();
+    }
     pb::FileRef made = Must(files.Create(parent, name, file.record));
     Must(files.SetAttributes(made, file));
     return made;

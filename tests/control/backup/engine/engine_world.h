@@ -11,6 +11,7 @@
 #include "control/file_systems/provisioning/namespaces.h"
 #include "control/file_systems/snapshots/catalog.h"
 #include "proto/efs_keys.h"
+#include "tests/common/acl/acl_of.h"
 #include "tests/control/backup/repository/test_repository.h"
 #include "tests/control/support/groups.h"
 #include "tests/server/support/memory_blobs.h"
@@ -66,12 +67,14 @@ struct EngineWorld : TestRepository {
   // A line for each path, with everything that a restore must preserve.
   std::string DescribeTree(const pb::FileRef& file, const std::string& path = "") {
     const FileOperations files = FilesOf(file.fs_id());
-    const pb::Attributes found = Must(files.GetAttributes(file));
+    pb::Operation get;
+    get.mutable_get_attr()->set_want_acls(true);
+    const pb::Attributes found = RunAt(file, get).attributes();
     std::string text =
         absl::StrCat(path, " type ", found.type(), " mode ", found.mode(), " owner ", found.uid(),
                      ":", found.gid(), " links ", found.nlink(), " size ", found.size(), " ",
                      found.atime().ShortDebugString(), " ", found.mtime().ShortDebugString(),
-                     " device ", found.device().major());
+                     " device ", found.device().major(), " ", acl::ShortText(acl::AclsOf(found)));
     pb::Operation read_link;
     read_link.mutable_read_link();
     if (found.type() == pb::SYMLINK) text += RunAt(file, read_link).link_target();

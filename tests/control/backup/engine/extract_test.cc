@@ -1,10 +1,14 @@
 #include "control/backup/engine/extract.h"
+#include "common/acl/file_acls.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include <fstream>
 #include <vector>
 
+#include "control/web/object_store/descriptor.h"
+#include "tests/common/acl/acl_of.h"
 #include "tests/common/directory_contents.h"
 #include "tests/control/backup/engine/forged_point.h"
 #include "tests/control/backup/repository/test_repository.h"
@@ -68,6 +72,37 @@ TEST_CASE_METHOD(Extraction, "extract: a malformed point changes nothing outside
   const struct stat after = StatOfLocalPath(scratch / "outside");
   CHECK(std::tie(after.st_mode, after.st_nlink, after.st_mtime) ==
         std::tie(before.st_mode, before.st_nlink, before.st_mtime));
+}
+
+TEST_CASE_METHOD(Extraction, "extract: files get their ACLs, and none from around the target") {
+  acl::FileAcls local;
+  const auto held = [](const std::string& path) {
+    return FileDescriptor(::open(path.c_str(), O_PATH));
+  };
+  Must(local.Write(held(scratch.path()).get(),
+                   acl::AclsOfText("u::7,g::0,o::0,d:u::7,d:u:9:7,d:g::0,d:m::7,d:o::0")));
+  const std::string access = "user::rwx,user:2:rwx,group::---,mask::r-x,other::---";
+  const std::string defaults = ",default:user::rwx,default:group::r-x,default:other::---";
+  const auto add = [&](InodeId parent, const char* name, InodeId id, pb::FileType type,
+                       const std::string& entries) {
+    pb::InodeRecord& record = Add(parent, name, id, type);
+    const pb::Acls acls = acl::StoredAclsOfText(entries);
+    acl::SetAccessAcl(acls.access(), &record);
+    if (acls.has_default_acl()) *record.mutable_default_acl() = acls.default_acl();
+    record = metadata::PortableInode(id, record);
+  };
+  add(kRootInode, "project", 2, pb::DIRECTORY, access + defaults);
+  add(2, "file", 3, pb::REGULAR, access);
+  add(2, "pipe", 4, pb::FIFO, access);
+  Add(2, "plain", 5, pb::REGULAR);
+  Must(Extract());
+  const auto text_of = [&](const char* path) {
+    return acl::ShortText(Must(local.Read(held(target + path).get())).acls);
+  };
+  CHECK(text_of("/project") == access + defaults);
+  CHECK(text_of("/project/file") == access);
+  CHECK(text_of("/project/pipe") == access);
+  CHECK(text_of("/project/plain") == "user::rwx,group::r-x,other::r-x");
 }
 
 TEST_CASE_METHOD(Extraction, "extract: truncated extents are holes, and stripes one directory") {

@@ -1,4 +1,4 @@
-#include "server/xdr/xdr.h"
+#include "common/xdr/xdr.h"
 
 #include <catch2/catch.hpp>
 #include <limits>

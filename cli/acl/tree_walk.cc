@@ -1,4 +1,4 @@
-#include "cli/import/tree_pair.h"
+#include "cli/acl/tree_walk.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -18,11 +18,6 @@
 namespace openefs::cli {
 namespace {
 
-// Each entry costs round trips to two servers.
-constexpr int kTreeWalkThreads = 16;
-// Each may keep its directory's two descriptors open.
-constexpr size_t kMostQueuedEntries = 128;
-
 struct DirectoryPair {
   std::string prefix;  // of its entries' paths
   std::unique_ptr<DIR, int (*)(DIR*)> source{nullptr, ::closedir};
@@ -30,7 +25,7 @@ struct DirectoryPair {
 
   TreeEntry Entry(const std::string& name) const {
     return {prefix + name, absl::StrCat("/proc/self/fd/", ::dirfd(source.get()), "/", name),
-            absl::StrCat("/proc/self/fd/", copy.get(), "/", name)};
+            copy.valid() ? absl::StrCat("/proc/self/fd/", copy.get(), "/", name) : ""};
   }
 };
 
@@ -40,8 +35,10 @@ std::shared_ptr<DirectoryPair> OpenDirectoryPair(const TreeEntry& entry, std::st
   auto pair = std::make_shared<DirectoryPair>();
   pair->prefix = std::move(prefix);
   flags |= O_RDONLY | O_DIRECTORY | O_CLOEXEC;
-  pair->copy = control::FileDescriptor(::open(entry.copy.c_str(), flags));
-  if (!pair->copy.valid()) return nullptr;
+  if (!entry.copy.empty()) {
+    pair->copy = control::FileDescriptor(::open(entry.copy.c_str(), flags));
+    if (!pair->copy.valid()) return nullptr;
+  }
   const int source = ::open(entry.source.c_str(), flags);
   if (source < 0) return nullptr;
   pair->source.reset(::fdopendir(source));
@@ -51,7 +48,7 @@ std::shared_ptr<DirectoryPair> OpenDirectoryPair(const TreeEntry& entry, std::st
 }
 
 void WalkBelow(std::shared_ptr<DirectoryPair> roots, const TreeVisitor& visitor) {
-  WorkerPool workers(kTreeWalkThreads, kMostQueuedEntries);
+  WorkerPool workers(visitor.in_order ? 0 : kTreeWalkThreads, kMostQueuedEntries);
   std::vector<std::shared_ptr<DirectoryPair>> open = {std::move(roots)};
   while (!open.empty()) {
     const std::shared_ptr<DirectoryPair> directory = open.back();
@@ -73,17 +70,18 @@ void WalkBelow(std::shared_ptr<DirectoryPair> roots, const TreeVisitor& visitor)
       }
     }
     WorkerPool::Job job = [&visitor, directory, entry](bool) { visitor.visit(entry); };
-    if (!workers.Submit(job)) job(true);
+    if (visitor.in_order || !workers.Submit(job)) job(true);
   }
 }
 
 }  // namespace
 
-absl::Status WalkTreePair(const std::string& source, const std::string& copy,
-                          const TreeVisitor& visitor) {
+absl::Status WalkTree(const std::string& source, const std::string& copy,
+                      const TreeVisitor& visitor) {
   std::shared_ptr<DirectoryPair> roots = OpenDirectoryPair({".", source, copy}, "", 0);
   if (roots == nullptr) {
-    return absl::ErrnoToStatus(errno, absl::StrCat("cannot enter ", source, " and ", copy));
+    return absl::ErrnoToStatus(
+        errno, absl::StrCat("cannot enter ", source, copy.empty() ? "" : " and ", copy));
   }
   OPENEFS_RETURN_IF_ERROR(visitor.visit_roots(roots->Entry(".")));
   WalkBelow(std::move(roots), visitor);
