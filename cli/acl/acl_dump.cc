@@ -46,6 +46,12 @@ std::string UnquotedAsBySetfacl(absl::string_view text) {
   return plain;
 }
 
+absl::StatusOr<uint32_t> FindHostId(acl::Tag tag, const std::string& name) {
+  if (tag == acl::Tag::kGroup) return FindHostGroup(name);
+  OPENEFS_ASSIGN_OR_RETURN(const HostUser user, FindHostUser(name));
+  return user.uid;
+}
+
 class DumpParser {
  public:
   DumpParser(AclNames& names, const std::function<void(DumpedFile)>& take)
@@ -126,13 +132,11 @@ absl::StatusOr<uint32_t> AclNames::IdOf(acl::Tag tag, const std::string& name) {
   }
   if (const auto known = ids_.find({tag, name}); known != ids_.end()) return known->second;
   const std::string plain = UnquotedAsBySetfacl(name);
-  if (tag == acl::Tag::kGroup) {
-    OPENEFS_ASSIGN_OR_RETURN(id, FindHostGroup(plain));
-  } else {
-    OPENEFS_ASSIGN_OR_RETURN(const HostUser user, FindHostUser(plain));
-    id = user.uid;
-  }
-  return ids_[{tag, name}] = id;
+  const absl::StatusOr<uint32_t> found = FindHostId(tag, plain);
+  if (found.ok()) return ids_[{tag, name}] = *found;
+  return absl::InvalidArgumentError(absl::StrCat(tag == acl::Tag::kGroup ? "group '" : "user '",
+                                                 plain,
+                                                 "' on this host: ", found.status().message()));
 }
 
 absl::StatusOr<acl::ParsedEntry> AclNames::ParseEntry(absl::string_view text) {

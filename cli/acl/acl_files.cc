@@ -10,7 +10,6 @@
 #include "cli/output/notice.h"
 #include "common/acl/file_acls.h"
 #include "common/assign_or_return.h"
-#include "common/return_if_error.h"
 #include "control/health/status/phrases.h"
 
 namespace openefs::cli {
@@ -19,8 +18,9 @@ namespace {
 absl::Status VisitTarget(const AclTargets& targets, const std::string& root, const AclVisit& visit,
                          FileFaults* faults) {
   OPENEFS_ASSIGN_OR_RETURN(const HeldFile top, HoldFile(AT_FDCWD, root, /*follows=*/true));
-  // What is wrong with the top is often wrong with every file below.
-  OPENEFS_RETURN_IF_ERROR(visit(root, top));
+  const absl::Status visited = visit(root, top);
+  if (absl::IsUnimplemented(visited)) return visited;  // as every file below would be
+  faults->Note(root, visited);
   if (!targets.recursive || !top.IsDirectory()) return absl::OkStatus();
   const std::string prefix = root == "." ? "" : root.ends_with('/') ? root : root + "/";
   const auto visit_entry = [&](const TreeEntry& entry) {
@@ -42,7 +42,12 @@ absl::Status VisitTarget(const AclTargets& targets, const std::string& root, con
 absl::StatusOr<HeldFile> HoldFile(int directory, const std::string& path, bool follows) {
   const int flags = O_PATH | O_CLOEXEC | (follows ? 0 : O_NOFOLLOW);
   HeldFile file{control::FileDescriptor(::openat(directory, path.c_str(), flags))};
-  if (file.descriptor.valid() && ::fstat(file.fd(), &file.info) == 0) return file;
+  // An NFS client would otherwise show its cached ACL for up to a minute.
+  struct statx fresh = {};
+  if (file.descriptor.valid() &&
+      ::statx(file.fd(), "", AT_EMPTY_PATH | AT_STATX_FORCE_SYNC, STATX_MODE, &fresh) == 0 &&
+      ::fstat(file.fd(), &file.info) == 0)
+    return file;
   return absl::UnavailableError(std::generic_category().message(errno));
 }
 

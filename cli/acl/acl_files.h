@@ -25,7 +25,8 @@ struct HeldFile {
   bool IsLink() const { return S_ISLNK(info.st_mode); }
 };
 
-// Without `follows`, a symbolic link is itself held. The message of an error is only its reason.
+// Also makes the kernel ask a server for its attributes. Without `follows`, a symbolic link is
+// itself held. The message of an error is only its reason.
 absl::StatusOr<HeldFile> HoldFile(int directory, const std::string& path, bool follows = false);
 
 // Does nothing if the file has it.

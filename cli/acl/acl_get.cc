@@ -21,6 +21,12 @@ struct AclGetOptions {
   bool numeric = false;
 };
 
+// As getfacl does, so that a restore in another tree does not change this one.
+std::string WithoutLeadingSlashes(const std::string& path) {
+  const size_t first = path.find_first_not_of('/');
+  return first == path.npos ? "." : path.substr(first);
+}
+
 absl::Status PrintAcls(const AclGetOptions& options) {
   acl::FileAcls acls;
   AclNames names(options.numeric);
@@ -28,9 +34,10 @@ absl::Status PrintAcls(const AclGetOptions& options) {
   const auto print = [&](const std::string& path, const HeldFile& file) {
     OPENEFS_ASSIGN_OR_RETURN(acl::Translation read, acls.Read(file.fd()));
     if (read.loss != nullptr) PrintNotice(absl::StrCat(path, ": narrowed, because ", read.loss));
-    const std::string text = DumpText({path, file.info.st_uid, file.info.st_gid,
-                                       file.info.st_mode & acl::kSpecialBits, std::move(read.acls)},
-                                      names);
+    const std::string text =
+        DumpText({WithoutLeadingSlashes(path), file.info.st_uid, file.info.st_gid,
+                  file.info.st_mode & acl::kSpecialBits, std::move(read.acls)},
+                 names);
     std::fputs(text.c_str(), stdout);
     return absl::OkStatus();
   };

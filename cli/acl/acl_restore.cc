@@ -31,24 +31,37 @@ constexpr size_t kMaxDumpBytes = size_t{2} << 30;
 
 // A user may have put a link in the place of a file since the text was printed.
 absl::StatusOr<HeldFile> HoldWithoutLinks(const std::string& path) {
-  OPENEFS_ASSIGN_OR_RETURN(HeldFile file, HoldFile(AT_FDCWD, path.starts_with('/') ? "/" : "."));
+  control::FileDescriptor held(::open(path.starts_with('/') ? "/" : ".", O_PATH | O_CLOEXEC));
   for (const absl::string_view name : absl::StrSplit(path, '/', absl::SkipEmpty())) {
-    OPENEFS_ASSIGN_OR_RETURN(file, HoldFile(file.fd(), std::string(name)));
-    if (file.IsLink())
+    held = control::FileDescriptor(
+        ::openat(held.get(), std::string(name).c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+    struct stat info = {};
+    if (!held.valid() || ::fstat(held.get(), &info) != 0)
+      return absl::ErrnoToStatus(errno, "cannot find it");
+    if (S_ISLNK(info.st_mode))
       return absl::FailedPreconditionError(absl::StrCat(name, " is a symbolic link"));
   }
-  return file;
+  return HoldFile(AT_FDCWD, acl::PathOfDescriptor(held.get()), /*follows=*/true);
+}
+
+// The new group must not get the rights of the old one, also if the command ends here.
+absl::Status ChangeOwners(const HeldFile& file, uint32_t uid, uint32_t gid, acl::FileAcls& acls) {
+  // A file that can have no ACL stays as it is.
+  OPENEFS_RETURN_IF_ERROR(acls.Read(file.fd()).status());
+  const uint32_t mode = file.info.st_mode & ALLPERMS;
+  OPENEFS_RETURN_IF_ERROR(SetFileMode(file, mode & ~(S_IRWXG | S_IRWXO)));
+  if (::fchownat(file.fd(), "", uid, gid, AT_EMPTY_PATH) == 0) return absl::OkStatus();
+  const absl::Status refusal = absl::ErrnoToStatus(errno, "cannot set its owner and group");
+  SetFileMode(file, mode).IgnoreError();
+  return refusal;
 }
 
 absl::Status RestoreDumpedFile(const DumpedFile& dumped, acl::FileAcls& acls) {
   OPENEFS_ASSIGN_OR_RETURN(const HeldFile file, HoldWithoutLinks(dumped.path));
-  // A file that cannot get its ACL keeps its owner too.
-  OPENEFS_RETURN_IF_ERROR(acls.Read(file.fd()).status());
   const uint32_t uid = dumped.uid.value_or(file.info.st_uid);
   const uint32_t gid = dumped.gid.value_or(file.info.st_gid);
-  if ((uid != file.info.st_uid || gid != file.info.st_gid) &&
-      ::fchownat(file.fd(), "", uid, gid, AT_EMPTY_PATH) != 0)
-    return absl::ErrnoToStatus(errno, "cannot set its owner and group");
+  if (uid != file.info.st_uid || gid != file.info.st_gid)
+    OPENEFS_RETURN_IF_ERROR(ChangeOwners(file, uid, gid, acls));
   OPENEFS_RETURN_IF_ERROR(acls.Write(file.fd(), dumped.acls));
   return SetFileMode(file, dumped.special_bits | acl::ModeOf(dumped.acls.access));
 }

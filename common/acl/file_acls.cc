@@ -133,7 +133,7 @@ absl::StatusOr<Translation> FileAcls::Read(int file) {
       OPENEFS_ASSIGN_OR_RETURN(read.acls.defaults, ReadPosixAcl(at.path, kDefaultAttribute));
     }
   }
-  struct stat info = {};  // reading the ACL has refreshed it
+  struct stat info = {};
   if (::fstat(file, &info) != 0) return AclCallError("read");
   if (at.is_nfs4) LimitByMode(info.st_mode, &read.acls.access);
   if (read.acls.access.empty()) read.acls.access = AclOfMode(info.st_mode);

@@ -17,7 +17,7 @@ namespace openefs::acl {
 // mount with `noacl`.
 class FileAcls {
  public:
-  // NFSv4 shows only the rights that the mask leaves.
+  // An NFS client answers from its cache, and NFSv4 shows only the rights that the mask leaves.
   absl::StatusOr<Translation> Read(int file);
 
   // Replaces both lists, and with them the mode's nine bits.

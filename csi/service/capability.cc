@@ -38,7 +38,9 @@ bool MountsReadOnly(const v1::VolumeCapability& capability) {
 
 std::vector<std::string> MountOptionsOf(const v1::VolumeCapability& capability) {
   const auto& given = capability.mount().mount_flags();
-  std::vector<std::string> options(given.begin(), given.end());
+  // Volumes offer no ACLs, and with NFSv4.2 a recent `ls -l` asks for each file's attribute names.
+  std::vector<std::string> options = {"vers=4.1"};
+  options.insert(options.end(), given.begin(), given.end());
   if (IsReadOnly(capability)) options.emplace_back("ro");
   return options;
 }

@@ -283,12 +283,16 @@ static_assert(MaskOfNumbers({FATTR4_SUPPORTED_ATTRS, FATTR4_TYPE, FATTR4_FH_EXPI
 }  // namespace
 
 AttributeMask SupportedAttributes(uint32_t minor_version, bool offers_acls) {
-  constexpr uint32_t kOfAcls = MaskOfNumbers({FATTR4_ACL, FATTR4_ACLSUPPORT}).words[0];
+  // A client that has once seen mode_umask cannot create files at a front-end of release 0.3.0.
+  constexpr AttributeMask kOfAcls =
+      MaskOfNumbers({FATTR4_ACL, FATTR4_ACLSUPPORT, FATTR4_MODE_UMASK});
+  constexpr AttributeMask kPlain =
+      kSupported & AttributeMask{{~kOfAcls.words[0], ~0u, ~kOfAcls.words[2]}};
   // RFC 7530 5.6 and 5.7 end with mounted_on_fileid.
   constexpr uint32_t kMinorZeroLastWord = (2u << FATTR4_MOUNTED_ON_FILEID % 32) - 1;
-  const uint32_t first = offers_acls ? ~0u : ~kOfAcls;
-  if (minor_version == 0) return kSupported & AttributeMask{{first, kMinorZeroLastWord, 0}};
-  return kSupported & AttributeMask{{first, ~0u, minor_version < 2 ? kMinorOneLastWord : ~0u}};
+  const AttributeMask offered = offers_acls ? kSupported : kPlain;
+  if (minor_version == 0) return offered & AttributeMask{{~0u, kMinorZeroLastWord, 0}};
+  return minor_version < 2 ? offered & AttributeMask{{~0u, ~0u, kMinorOneLastWord}} : offered;
 }
 const AttributeMask& SettableAttributes() { return kSettable; }
 const AttributeMask& SetOnlyAttributes() { return kSetOnlyMask; }

@@ -161,12 +161,22 @@ class Import(unittest.TestCase):
             (self.top / "text").write_bytes(text.encode(encoding))
             return self.paste(f"cd {self.old} && openefs acl restore ../text", status)
         for text, cause in {"": "names no file", "user::rw-": "line 1", good + "# file: b\nuser::rw-": "b: an ACL needs",
-                            good + "user:no-such-user:r": "line 6", good + "user:5:r": "needs a mask", good + "other::r": "twice",
+                            good + "user:no-such-user:r": "line 6: user 'no-such-user'", good + "user:5:r": "needs a mask", good + "other::r": "twice",
                             good + "mask::r\n" + "".join(f"user:{uid}:r\n" for uid in range(501)): "the limit is 500",
                             good.replace(": file", ": link/file"): "link is a symbolic link"}.items():
             self.assertIn(cause, restore(text, 1))
             self.assertEqual(mode_of(file), 0o600)
         self.assertEqual(restore(good.replace("\n", "\r\n"), 0, "utf-16"), "restored 1 file\n")
+        self.assertEqual(mode_of(file), 0o640)
+        self.assertIn("only a directory", restore(good + "# group: 3001\nd:u::7\nd:g::7\nd:o::7", 1))
+        self.assertEqual(mode_of(file), 0o600, "the new group has the rights of the old one")
+        self.assertEqual(*(self.paste(f"{command} {file} 2>/dev/null") for command in ("getfacl", "openefs acl get")))
+
+    def test_acl_set_goes_on_below_a_directory_of_somebody_else(self):
+        file = self.make("file", 0o600)
+        finds_program = "--inh-caps +dac_read_search --ambient-caps +dac_read_search"
+        said = self.paste(f"setpriv --reuid {OWNER} --regid {GROUP} --clear-groups {finds_program} openefs acl set -R -m u:2002:r {self.old}", 1)
+        self.assertIn("1 file could not be changed", said)
         self.assertEqual(mode_of(file), 0o640)
 
     def test_files_that_differ_stay_private(self):

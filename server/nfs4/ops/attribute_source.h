@@ -39,6 +39,13 @@ inline AttributeMask SupportedIn(const CompoundContext& context) {
   return SupportedAttributes(context.minor_version, context.exported->offers_acls);
 }
 
+// For a new file. Linux goes on sending mode_umask when ACLs are turned off under its mount.
+inline AttributeMask AcceptedIn(const CompoundContext& context) {
+  AttributeMask accepted = SupportedIn(context);
+  if (context.minor_version >= 2) accepted.Add(FATTR4_MODE_UMASK);
+  return accepted;
+}
+
 inline void PlanGetAttr(const AttributeMask& wanted, pb::GetAttr* get) {
   get->set_want_usage(wanted.Intersects(UsageAttributes()));
   get->set_want_quotas(get->want_usage());

@@ -48,7 +48,7 @@ class Create final : public SynchronousOperation {
 
  protected:
   nfsstat4 Check(CompoundContext& context) override {
-    return FirstError({argument_status_, attributes_.StatusIn(SupportedIn(context))});
+    return FirstError({argument_status_, attributes_.StatusIn(AcceptedIn(context))});
   }
   nfsstat4 Encode(CompoundContext& context, const pb::OperationResult& result,
                   xdr::Writer& reply) override;

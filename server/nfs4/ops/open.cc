@@ -206,7 +206,7 @@ nfsstat4 Open::Check(CompoundContext& context) {
   // period.
   const bool lacks_grace = open_.reclaim() && !context.is_in_doubt;
   return FirstError({argument_status_, lacks_grace ? NFS4ERR_NO_GRACE : NFS4_OK,
-                     attributes_.StatusIn(SupportedIn(context))});
+                     attributes_.StatusIn(AcceptedIn(context))});
 }
 
 void Open::Plan(CompoundContext& context, pb::Operation* operation) {

@@ -31,6 +31,9 @@ seconds=0
 guest_exec client "cd \$EXPORT && echo plan >$name.txt && chmod 600 $name.txt && nfs4_setfacl -a A::\$BOB:R $name.txt" || fail "nfs4_setfacl"
 is_short || sleep $((LEASE_SECONDS + 2))  # a file that was just written gets no delegation
 guest_exec other "cd \$EXPORT && as \$BOB cat $name.txt{,,,,} >/dev/null && must_fail as \$ALICE cat $name.txt" || fail "the entry does not count"
+guest_exec client "nfs4_getfacl \$EXPORT/$name.txt >/dev/null" &&
+  guest_exec other "$OPENEFS acl set -m user:\$ALICE:r \$EXPORT/$name.txt" &&
+  guest_exec client "$OPENEFS acl get -n \$EXPORT/$name.txt | grep -q user:\$ALICE" || fail "the command shows a cached ACL"
 guest_exec client "$OPENEFS acl set -x user:\$BOB \$EXPORT/$name.txt" || fail "removing the entry"
 guest_exec other "must_fail as \$BOB cat \$EXPORT/$name.txt" || fail "a removed entry still counts on another host"
 echo "  checked: a removed entry stops a user on another host at the next open"

@@ -24,6 +24,9 @@ wanted=$(inside 'openefs acl get -Rn project')
 openefs snapshot create lab before >/dev/null || fail "taking a snapshot"
 inside 'openefs acl set -R -b project' || fail "removing the ACLs"
 [[ $(inside 'cd .snapshot/before && openefs acl get -Rn project') == "$wanted" ]] || fail "the snapshot has other ACLs"
+recipe=$(sed -n '/^## Programs that/,$ s/^\(rsync\|openefs\) .*/&/p' "$LAB_SOURCE/../../docs/users/acls.md")
+[[ $(inside "${recipe//monday\/reviews/before/project} >/dev/null; openefs acl get -Rn recovered") == "${wanted//project/recovered}" ]] ||
+  fail "the manual's recovery gives other ACLs"
 mount_printed copy "$(openefs fs create copy --from lab --snapshot before)"
 [[ $(inside 'cd ../copy && openefs acl get -Rn project') == "$wanted" ]] || fail "the copy has other ACLs"
 openefs snapshot restore lab before >/dev/null || fail "restoring"

@@ -78,7 +78,9 @@ TEST_CASE_METHOD(AclProject, "acl: only a file's owner sets one, and only one th
 
 TEST_CASE_METHOD(AclProject, "acl: the mode after an exclusive creation opens nothing") {
   InheritInRoot("d:u::7,d:g::0,d:g:11:7,d:m::7,d:o::0");
-  REQUIRE(owner.Last({Open("new", 3, "o", pb::Open::EXCLUSIVE)}).error() == pb::FS_OK);
+  pb::Operation create = Open("new", 3, "o", pb::Open::EXCLUSIVE);
+  create.mutable_open()->clear_attributes();
+  REQUIRE(owner.Last({create}).error() == pb::FS_OK);
   pb::Operation chmod;
   chmod.mutable_set_attr()->mutable_change()->set_mode(0664);
   REQUIRE(owner.Last({Lookup("new"), chmod}).error() == pb::FS_OK);

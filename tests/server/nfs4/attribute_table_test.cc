@@ -169,14 +169,16 @@ TEST_CASE("attribute table: each minor version accepts and refuses what its RFC 
   for (uint32_t number = 0; number < AttributeMask::kWords * 32; ++number) {
     CAPTURE(minor_version, number);
     const auto* row = std::ranges::find(kRfcAttributes, number, &RfcAttribute::number);
-    const bool listed = row != std::end(kRfcAttributes) &&
-                        row->since_minor_version <= minor_version &&
-                        (offers_acls || (number != FATTR4_ACL && number != FATTR4_ACLSUPPORT));
+    const bool listed =
+        row != std::end(kRfcAttributes) && row->since_minor_version <= minor_version &&
+        (offers_acls ||
+         (number != FATTR4_ACL && number != FATTR4_ACLSUPPORT && number != FATTR4_MODE_UMASK));
     CHECK(SupportedAttributes(minor_version, offers_acls).Has(number) == listed);
     nfsstat4 setting = NFS4ERR_ATTRNOTSUPP;
     if (listed) setting = row->access == "R" ? NFS4ERR_INVAL : NFS4_OK;
     CHECK(fixture.Run(kSetAttrEntry, SetAttrWith(number)).status ==
           (listed && row->access == "C" ? NFS4ERR_INVAL : setting));
+    if (number == FATTR4_MODE_UMASK && minor_version == 2) setting = NFS4_OK;  // of older mounts
     CHECK(fixture.Run(kCreateEntry, MkdirWith(number, "new")).status == setting);
     CHECK(fixture.Run(kOpenEntry, OpenWith(number, "new", GUARDED4)).status == setting);
     CHECK(fixture.Run(kGetAttrEntry, BitmapOf(number)).status ==

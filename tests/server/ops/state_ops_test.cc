@@ -102,8 +102,8 @@ TEST_CASE("OPEN: every create mode") {
   CHECK(ToHex(outcome.reply) == OpenReply("00000002 00000010 00000002 00000000"));
 
   CHECK_FALSE(run(Wire().U32(4).U64(1), true).decoded);
-  CHECK(run(Wire().U32(GUARDED4).Attributes({1u << FATTR4_ACL}, Wire().U32(0).bytes()), true).status ==
-        NFS4ERR_ATTRNOTSUPP);
+  CHECK(run(Wire().U32(GUARDED4).Attributes({1u << FATTR4_ACL}, Wire().U32(0).bytes()), true)
+            .status == NFS4ERR_ATTRNOTSUPP);
 }
 
 TEST_CASE("OPEN: a delegation that was asked for is refused with a reason") {
