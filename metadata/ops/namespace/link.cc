@@ -27,7 +27,7 @@ pb::FsError CheckTarget(const OperationContext& context, const Inode& directory,
   if (NamesSnapshotDirectory(context, directory, name)) return pb::FS_EXIST;
   pb::DirentRecord entry;
   if (FindEntry(context.txn, directory, name, &entry)) return pb::FS_EXIST;
-  return CheckMode(who, directory.record, kMayWrite);
+  return CheckMode(who, directory.record, kMayWrite | kMayExecute);
 }
 
 }  // namespace

@@ -31,9 +31,9 @@ seconds=0
 guest_exec client "cd \$EXPORT && echo plan >$name.txt && chmod 600 $name.txt && nfs4_setfacl -a A::\$BOB:R $name.txt" || fail "nfs4_setfacl"
 is_short || sleep $((LEASE_SECONDS + 2))  # a file that was just written gets no delegation
 guest_exec other "cd \$EXPORT && as \$BOB cat $name.txt{,,,,} >/dev/null && must_fail as \$ALICE cat $name.txt" || fail "the entry does not count"
-guest_exec client "nfs4_getfacl \$EXPORT/$name.txt >/dev/null" &&
-  guest_exec other "$OPENEFS acl set -m user:\$ALICE:r \$EXPORT/$name.txt" &&
-  guest_exec client "$OPENEFS acl get -n \$EXPORT/$name.txt | grep -q user:\$ALICE" || fail "the command shows a cached ACL"
+guest_exec client "nfs4_getfacl \$EXPORT/$name.txt >/dev/null" || fail "nfs4_getfacl"
+guest_exec other "$OPENEFS acl set -m user:\$ALICE:r \$EXPORT/$name.txt" || fail "adding an entry"
+guest_exec client "$OPENEFS acl get -n \$EXPORT/$name.txt | grep -q user:\$ALICE" || fail "the command shows a cached ACL"
 guest_exec client "$OPENEFS acl set -x user:\$BOB \$EXPORT/$name.txt" || fail "removing the entry"
 guest_exec other "must_fail as \$BOB cat \$EXPORT/$name.txt" || fail "a removed entry still counts on another host"
 echo "  checked: a removed entry stops a user on another host at the next open"
@@ -57,7 +57,8 @@ guest_exec client "cd /mnt/efs/groups && touch plan && chmod 600 plan && $OPENEF
 member || fail "the 17th group does not count"
 openefs user-groups set --passwd <("$tool" passwd) --group <("$tool" group | grep -v ^g20016:) >/dev/null || fail "uploading"
 sleep 2
-guest_exec client 'cat /mnt/efs/groups/plan' && ! member || fail "the client keeps a right that came from a named group"
+guest_exec client 'cat /mnt/efs/groups/plan' || fail "reading"
+member && fail "the client keeps a right that came from a named group"
 openefs user-groups set --passwd <(echo root:x:0:0::/:) --group <(echo root:x:0:) --force >/dev/null  # later cases expect no table
 
 point=$(openefs access-point create groups --path /lab/project --owner 0,0 --permissions 0777) || fail "creating an access point"

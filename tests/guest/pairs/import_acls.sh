@@ -45,7 +45,8 @@ said=$(inside "umount /mnt/old; mount --bind /mnt/source /mnt/old; mount --bind 
 [[ $said == *"--acls on"* ]] || fail "$said"
 said=$(inside "cd /mnt/new; stat -c '%n %a' * | xargs; cd /; umount /mnt/old /mnt/new")
 [[ $said == 'folder 700 inbox 755 not-for-bob 600 not-for-guests 640 paused 644 plain 2664 reviews 600' ]] || fail "without ACLs: $said"
-openefs fs update plain --acls on 2>/dev/null && sleep 2 && inside 'umount /mnt/efs/plain' || fail "turning ACLs on"
+openefs fs update plain --acls on 2>/dev/null || fail "turning ACLs on"
+inside 'sleep 2; umount /mnt/efs/plain' || fail "unmounting"
 mount_printed plain "$(openefs fs describe plain)"
 inside "mount --bind /mnt/source /mnt/old; mount --bind /mnt/efs/plain /mnt/new; ${steps[0]}; ${steps[2]}; ${steps[4]}; umount /mnt/old /mnt/new" >/dev/null ||
   fail "following the advice"

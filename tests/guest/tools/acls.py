@@ -128,7 +128,7 @@ class Program:
         local_uid = NOBODY if uid == 0 and self.is_squashed else uid
         got = run_in(self.tops[0], uid, operation, step | {"on nfs": True})
         wanted = run_in(self.tops[1], local_uid, operation, step | {"on nfs": False})
-        if (name, got, wanted) == ("unlink", "EACCES", "EPERM"):  # NFSv4 has no EPERM for a sticky directory
+        if name == "unlink" and {got, wanted} == {"EACCES", "EPERM"}:  # POSIX allows both in a sticky directory
             got = wanted
         # Of two reasons against a call, the client may see the other first.
         if got != wanted and not (name in ("rename", "link") and isinstance(got, str) and isinstance(wanted, str)):

@@ -57,6 +57,23 @@ TEST_CASE_METHOD(AclProject, "acl: an open lasts as long as the group that allow
   CHECK(user.Last({Lookup("f"), Read(open)}).error() == pb::FS_ACCESS);
 }
 
+TEST_CASE_METHOD(AclProject,
+                 "acl: changing a directory takes one group that may write and search") {
+  REQUIRE(group.Run({PutRoot(), SetAclOperation("u::7,g::0,g:11:6,g:12:1,m::7,o::0")}).error() ==
+          pb::FS_OK);
+  JoinGroups({11, 12});
+  pb::Operation save, link, rename;
+  save.mutable_save_file();
+  link.mutable_link()->set_new_name("new");
+  rename.mutable_rename()->set_old_name("f");
+  rename.mutable_rename()->set_new_name("new");
+  REQUIRE(user.Last({Lookup("f")}).error() == pb::FS_OK);
+  CHECK(user.Last({Lookup("f"), save, PutRoot(), link}).error() == pb::FS_ACCESS);
+  CHECK(user.Last({save, rename}).error() == pb::FS_ACCESS);
+  CHECK(user.Last({Open("other", 3, "o", pb::Open::GUARDED)}).error() == pb::FS_ACCESS);
+  CHECK(user.Last({Remove("f")}).error() == pb::FS_ACCESS);
+}
+
 TEST_CASE_METHOD(AclProject, "acl: an open outlasts its entry, as it outlasts a chmod") {
   REQUIRE(Set("u::6,u:2:6,g::0,m::6,o::0") == pb::FS_OK);
   const pb::Stateid open = user.MustOpen("f", 3, "o", 0, false);
