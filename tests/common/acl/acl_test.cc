@@ -114,7 +114,8 @@ TEST_CASE("acl: no NFSv4 list is widened") {
       ace.who = names[random() % std::size(names)];
       ace.type = random() % 3 == 0 ? Ace::kDeny : Ace::kAllow;
       ace.flags = ace.who.size() == 2 ? Ace::kIsGroup : 0;
-      ace.mask = kAceAll & (random() % 2 == 0 ? kAceAll : random() | random());
+      ace.mask = kAceAll & random();
+      ace.mask |= kAceAll & (random() % 2 == 0 ? kAceAll : random());
     }
     const Acl acl = FromAces(aces, true)->acls.access;
     INFO(round << ": " << ShortText({acl}));
