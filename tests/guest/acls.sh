@@ -14,16 +14,18 @@ cached_reads() {
   in_net "$LAB_NET" curl -sf --noproxy '*' "http://$metrics/metrics" | awk '/^openefs_nfs_lease_reads_total.*"cache"/ { sum += $2 } END { printf "%d", sum }'
 }
 
+declare -A mounted=()
 # Runs the mount command of the first zone, at /mnt/efs/NAME.
 mount_printed() {  # NAME OUTPUT
   local command
   command=$(sed -n 's|^az-a  \(mount .*:/\) .*|\1|p' <<<"$2" | head -n 1)
   [[ -n $command ]] || fail "no mount command for $1: $2"
   guest_exec client -t 60 "$command /mnt/efs/$1" || fail "mounting $1"
+  mounted[$1]=/mnt/efs/$1
 }
 
 delete_printed() {  # FILE_SYSTEM...
-  guest_exec client -t 60 'cd / && umount /mnt/efs/* && rmdir /mnt/efs/*' || fail "unmounting"
+  guest_exec client -t 60 "cd / && umount ${mounted[*]}" || fail "unmounting"
   local name
   for name; do openefs fs delete "$name" --mounted >/dev/null || fail "deleting $name"; done
 }
