@@ -63,6 +63,7 @@ FORMS = [
     Form("security-groups", "Delete the group spare", "Delete the group .*", on=ONCE),
     Form("security-groups", "Change the groups of .*", "Security groups of .*", ticks=("office",), changes_access=True),
     Form("policy", "Change source ports", "Change the source ports", {"source-ports": "Any port"}, changes_access=True),
+    Form("policy", "Turn off ACLs", "Turn o(n|ff) ACLs.*"),
     Form("policy", "Change restrictions", "Change the restrictions", ticks=("Prevent anonymous access",), changes_access=True),
     Form("policy", "Edit policy", "Edit the policy", {"text": POLICY}, on=ONCE, changes_access=True),
     Form("policy", "Delete the policy", "Delete the policy.*", on=ONCE, changes_access=True),
