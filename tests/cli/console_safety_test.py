@@ -21,7 +21,8 @@ from console_forms import COPY, FORMS, REPLICATED, SOURCE
 
 RESTRICTED = ("--allow", "10.0.1.0/24,127.0.0.0/8", "--read-only", "--root-squash")
 # Background jobs write these records by themselves.
-OF_JOBS = ("address/", "backup-store-probe/", "backup-verification/", "backup-writer/", "reconciliation", "resting-address/", "sync-history/")
+OF_JOBS = ("address/", "backup-report", "backup-store-probe/", "backup-verification/", "backup-writer/", "reconciliation",
+           "resting-address/", "sync-history/")
 # Background jobs note their progress in these, so only their existence counts.
 WITH_PROGRESS = ("recovery-point/", "replication/", "snapshot/")
 
