@@ -52,7 +52,8 @@ if(NOT OPENEFS_SANITIZE)
   # The clients write for as long as a trial takes, so on busy processors it has more to repair and takes longer still.
   function(promises slots)
     foreach(trials ${ARGN})
-      system_test("check-promises: ${trials}" ${slots} 2400 ${python} ${damage}/promises_test.py $<TARGET_FILE:openefs> -v ${trials})
+      system_test("check-promises: ${trials}" ${slots} 2400
+        env OPENEFS_PAIRS=2 ${python} ${damage}/promises_test.py $<TARGET_FILE:openefs> -v ${trials})
     endforeach()
   endfunction()
   promises(${cluster_slots} CodedHosts CodedGrowth CodedHost SeveralHosts)

@@ -5,7 +5,8 @@ while clients write. The operator mounts new disks and runs printed commands, an
 usage: promises_test.py OPENEFS_BINARY [Sentences | Quick | OneHost | OlderImages | PartsOfDisks | SeveralHosts | CodedHost | CodedHosts | CodedGrowth]
 
 All but the first two need root. tests/deploy/boot_test.py has the trials that need systemd.
-With OPENEFS_SEED, the trials of each pair of faults take only two pairs, which the seed chooses.
+OPENEFS_PAIRS    how many pairs of faults a trial of all pairs takes. Default: all
+OPENEFS_SEED     chooses them. Default: 1
 """
 
 import collections
@@ -612,8 +613,8 @@ def numbered(prefix, count):
 
 
 def chosen(pairs):
-    pairs, seed = list(pairs), os.environ.get("OPENEFS_SEED")
-    return random.Random(seed).sample(pairs, 2) if seed else pairs
+    pairs, count = list(pairs), os.environ.get("OPENEFS_PAIRS")
+    return random.Random(os.environ.get("OPENEFS_SEED", "1")).sample(pairs, int(count)) if count else pairs
 
 
 class CodedTrials(Trials):
