@@ -137,7 +137,7 @@ class OnePod(VolumeCase):
         self.start_writer()
         self.replace_all_nodes("second")
         self.lose_a_node("openefs-0")
-        self.assert_refused("--set image.tag=0.2.0", "this release has block volumes")
+        self.assert_refused("--set image.repository=localhost/openefs", "this release has block volumes")
         self.assert_refused("--reuse-values --set volumes.data=1Gi", "cannot shrink to 1Gi")
         self.assert_refused("--reuse-values --set volumes.storageClass=other", "the data is on volumes of do-block-storage")
         before = self.deployed_revision()

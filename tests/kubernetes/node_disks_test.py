@@ -39,10 +39,14 @@ class DiskCase(ManualCase):
             shutil.rmtree(self.path(node, losing))
         self.nodes.switch_on(node)
 
+    def mount_disks(self, paths, size):
+        """On the first node. Directories of one file system would count as one disk."""
+        for path in paths:
+            run("mount", "-t", "tmpfs", "-o", f"mode=755,size={size}", "tmpfs", self.path("worker1", path))
+
     def fill_and_add_a_disk(self, **values):
         self.may_be_full = True
-        for path in DISKS:
-            run("mount", "-t", "tmpfs", "-o", "mode=755,size=700m", "tmpfs", self.path("worker1", path))
+        self.mount_disks(DISKS, "700m")
         self.install_on_disks(**values)
         self.start_writer()
         for path in DISKS:
@@ -53,6 +57,7 @@ class DiskCase(ManualCase):
         for node in WORKERS:
             for path in new:
                 self.path(node, path).mkdir()
+        self.mount_disks(new, "2g")
         self.paste("A volume or disk is full", 1, {"/mnt/disk3": ",".join(new)})
         self.release.await_storage()
         self.check_writer("the update reaches the pod whose disks are full")
@@ -169,7 +174,7 @@ class OnePod(DiskCase):
         self.assertIn("DELETES\nALL COPIES", notes)
         self.await_status("which deletes all copies")
         self.start_writer()
-        self.assert_refused("--set image.tag=0.2.0", "`disks` lacks /mnt/disk")
+        self.assert_refused("--set image.repository=localhost/openefs", "`disks` lacks /mnt/disk")
         self.use_static_volume("fs-01")
         for value, reason in [
             ("hostPath=/other", "Keep hostPath"),
