@@ -18,6 +18,9 @@ sys.path += [str(ROOT / "tests/backup"), str(ROOT / "tests/cli")]
 import ports  # noqa: E402
 from s3_servers import SeaweedFs  # noqa: E402
 
+NOISE = "openssl enc -aes-128-ctr -nosalt -pbkdf2 -k test </dev/zero 2>/dev/null"  # always the same, and it does not compress
+WRITE_NOISE = NOISE + " | dd bs=1M iflag=fullblock oflag=direct "
+
 
 class VolumeCase(ManualCase):
     def claim(self, name):
@@ -62,13 +65,13 @@ class VolumeCase(ManualCase):
 
     def fill_and_enlarge(self):
         self.may_be_full = True
-        self.assertIn("No space left on device", client().shell("dd if=/dev/zero of=filler bs=1M oflag=direct"))
+        self.assertIn("No space left on device", client().shell(WRITE_NOISE + "of=filler"))
         self.assertIn("raise volumes.data", self.await_status("has a full disk"))
         pod = self.nodes.pod("openefs-0")
         self.paste("A volume or disk is full", names={"1Ti": "2Gi"})
         self.time_until_writes("the enlargement")
         self.check("a full volume is enlarged")
-        self.assertIn("64+0 records out", client().shell("dd if=/dev/zero of=more bs=1M count=64 oflag=direct"))
+        self.assertIn("64+0 records out", client().shell(WRITE_NOISE + "of=more count=64"))
         self.assertIs(self.nodes.pod("openefs-0"), pod)
 
 
@@ -386,7 +389,7 @@ class ColdBucket(VolumeCase):
     def test_a_volume_outgrows_its_disk_and_returns(self):
         self.start_writer()
         self.paste("Cold data in a bucket", 1, self.names)
-        self.assertIn("1100+0 records out", client().shell("dd if=/dev/zero of=large bs=1M count=1100 oflag=direct"))
+        self.assertIn("1100+0 records out", client().shell(WRITE_NOISE + "of=large count=1100"))
         self.check("more is written than the disk holds")
         self.assertIn("DOWNLOADS", self.paste("Draining the bucket"))
         self.await_status("have room for")
@@ -397,7 +400,7 @@ class ColdBucket(VolumeCase):
         self.restart_sets_nothing()
         self.check("the bucket is drained, and stays so")
         self.assertIsNone(self.status()["bucket"])
-        self.assertEqual(client().shell("dd if=large bs=1M iflag=direct status=none | cmp -n 1100M - /dev/zero"), "")
+        self.assertEqual(client().shell(f"bash -c 'dd if=large bs=1M iflag=direct status=none | cmp -n 1100M - <({NOISE})'"), "")
 
 
 if __name__ == "__main__":
