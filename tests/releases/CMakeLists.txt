@@ -1,15 +1,17 @@
 # Today's program against what each release stored and offered.
 if(NOT OPENEFS_SANITIZE)
+  function(release_suites part file)
+    foreach(suite ${ARGN})
+      system_test("${part}: ${suite}" ${waiting_slots} 900 ${python} ${CMAKE_CURRENT_SOURCE_DIR}/${file} $<TARGET_FILE:openefs> -v ${suite})
+    endforeach()
+  endfunction()
+
   # The normal run opens the oldest stores and the newest.
-  set(releases_test ${python} ${CMAKE_CURRENT_SOURCE_DIR}/releases_test.py $<TARGET_FILE:openefs> -v)
-  system_test("releases: FirstRelease" ${waiting_slots} 900 ${releases_test} FirstRelease)
-  foreach(suite SecondRelease ThirdRelease FourthRelease FourthReleaseOnOneHost)
-    system_test("check-system: ${suite}" ${waiting_slots} 900 ${releases_test} ${suite})
-  endforeach()
-  foreach(suite FifthRelease FifthReleaseOnOneHost)
-    system_test("releases: ${suite}" ${waiting_slots} 900
-      ${python} ${CMAKE_CURRENT_SOURCE_DIR}/fifth_release_test.py $<TARGET_FILE:openefs> -v ${suite})
-  endforeach()
+  release_suites(releases releases_test.py FirstRelease)
+  release_suites(check-system releases_test.py SecondRelease ThirdRelease FourthRelease FourthReleaseOnOneHost)
+  release_suites(check-system fifth_release_test.py FifthRelease FifthReleaseOnOneHost)
+  release_suites(releases sixth_release_test.py SixthRelease SixthReleaseOnOneHost)
+  release_suites(check-system sixth_release_test.py TwoPlusOne FourPlusTwo ThreePlusThree FivePlusFour HalfWidened Widened)
   system_test("check-system: widening" ${waiting_slots} 600 ${CMAKE_CURRENT_SOURCE_DIR}/widening --quick $<TARGET_FILE:openefs>)
 endif()
 add_subdirectory(logs)
