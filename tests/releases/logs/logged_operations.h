@@ -14,7 +14,7 @@ namespace openefs::old_logs {
 inline constexpr std::array<uint32_t, 7> kStoredVersions = {1, 10, 27, 28, 29, 30, 31};
 
 // The newest of them that has logs in this folder.
-inline constexpr uint32_t kNewestPinnedVersion = 30;
+inline constexpr uint32_t kNewestPinnedVersion = 31;
 
 // From this version on, entries bring the rows of unlogged steps.
 inline constexpr uint32_t kFirstVersionWithSteps = 6;
