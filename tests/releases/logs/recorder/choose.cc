@@ -67,7 +67,8 @@ void Truncate(int entries, Log* log) {
   log->mutable_entries()->DeleteSubrange(entries, log->entries_size() - entries);
 }
 
-// Planted damage stops the process at versions that check no invariants.
+// A CHECK may stop the process: tests plant damage, a capture may lack entries, and unlogged rows
+// need not fit the state of another version.
 void InChildProcess(absl::FunctionRef<void()> work) {
   const pid_t child = fork();
   OPENEFS_CHECK(child >= 0);
