@@ -93,6 +93,11 @@ TEST_CASE("a leader that is paused when the faults end logs its opens afterwards
   CHECK(RunSeed(AsItFailed(90'016'160)).violation == "");
 }
 
+TEST_CASE("rot spares the last frame on the disk, though a failed sync left another in the cache") {
+  SetLogLevel(LogLevel::kError);
+  CHECK(RunSeed(SimOptions::FromSeed(36'129'865)).violation == "");
+}
+
 TEST_CASE("a seed is the same run every time", "[seeds]") {
   SetLogLevel(LogLevel::kError);
   std::set<uint64_t> hashes;

@@ -147,6 +147,8 @@ bool LogDisk::Rot() {
   const uint64_t number = (*segments)[random_->Below(segments->size())];
   const std::string path = directory_ + "/" + replication::Segment::FileName(number);
   files_.WriteBack();  // so that a seal is as durable as the damage
+  // After a failed sync, the cache shows a frame that the disk lacks.
+  if (const auto file = files_.OpenExisting(path); file.ok()) (*file)->DropCache();
   const size_t end = FrameOffsets(Read(path), number == segments->back()).back();
   if (end == 0) return false;
   const size_t at = random_->Below(end);
