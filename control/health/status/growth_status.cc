@@ -1,6 +1,7 @@
 #include "control/health/status/growth_status.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -30,19 +31,19 @@ HealthFinding RiskNote(std::string text, Remedy remedy = {}) {
 }
 
 // Empty: no pool waits for room.
-std::vector<HealthFinding> SpreadingRoomFindings(const Observation& seen) {
-  std::vector<HealthFinding> findings;
+std::map<Pool, HealthFinding> SpreadingRoomFindings(const Observation& seen) {
+  std::map<Pool, HealthFinding> findings;
   for (const auto& [pool, code] : FindPoolsToSpread(seen.state.map())) {
     const SpreadingRoom room = MeasureSpreadingRoom(seen.state.map(), seen.data_nodes, pool, code);
     if (room.Fits() || room.stored_bytes == UINT64_MAX) continue;
-    findings.push_back(RiskNote(
+    findings[pool] = RiskNote(
         absl::StrCat("Pool ", pool.Name(), " stays on the first host: its disks hold ",
                      ByteSizeText(room.stored_bytes), " of files, and three zones have room for ",
                      ByteSizeText(room.room_bytes), "."),
         {"openefs cluster token create",
          "then run `openefs cluster join` with --disk for more disks in the new zones; or delete "
          "files",
-         Remedy::Need::kDataSpace}));
+         Remedy::Need::kDataSpace});
   }
   return findings;
 }
@@ -56,6 +57,21 @@ std::vector<HealthFinding> OneHostFindings(const Observation& seen, const Remedy
          .remedy = add_zones});
   }
   return findings;
+}
+
+HealthFinding SpreadingFinding(const Observation& seen, const GrowthProgress& left) {
+  const pb::ClusterMap& map = seen.state.map();
+  // The groups of a code for one host all stay until the rewrite has ended.
+  const bool is_rewritten =
+      !map.widenings().empty() && std::ranges::any_of(map.placement_groups(), HasOneHostCode);
+  const std::string of_data =
+      is_rewritten ? absl::StrCat("file data is rewritten (", StageOfWidening(seen.widening), "),")
+                   : absl::StrCat(left.placement_groups_left, " of ",
+                                  Counted(left.placement_groups, "placement group"));
+  return RiskNote(absl::StrCat(
+      "Spreading over three zones: ", of_data, " and ",
+      Counted(left.metadata_groups_left, "metadata group"),
+      " are left. Until then, the cluster does not survive the loss of its first host."));
 }
 
 }  // namespace
@@ -85,31 +101,26 @@ std::vector<HealthFinding> GrowthFindings(const Observation& seen) {
   const pb::ClusterMap& map = seen.state.map();
   const Remedy add_zones = {"openefs cluster token create",
                             "then run `openefs cluster join` on a host in each missing zone"};
-  std::vector<HealthFinding> findings = SpreadingRoomFindings(seen);
+  std::map<Pool, HealthFinding> waiting = SpreadingRoomFindings(seen);
+  GrowthProgress left = MeasureGrowth(seen);
   for (const auto& [pool, groups] : CountUnspreadGroups(map)) {
-    if (HasThreeZones(map, pool)) continue;
-    if (pool == Pool() && CountHostsWithSlots(map) == 1) return OneHostFindings(seen, add_zones);
-    findings.push_back(
-        RiskNote(absl::StrCat("Pool ", pool.Name(),
-                              " does not survive the loss of a host: fewer than three ",
-                              "zones have data nodes for it."),
-                 add_zones));
+    if (!HasThreeZones(map, pool)) {
+      if (pool == Pool() && CountHostsWithSlots(map) == 1) return OneHostFindings(seen, add_zones);
+      waiting[pool] =
+          RiskNote(absl::StrCat("Pool ", pool.Name(),
+                                " does not survive the loss of a host: fewer than three ",
+                                "zones have data nodes for it."),
+                   add_zones);
+    }
+    if (waiting.contains(pool)) left.placement_groups_left -= groups;
   }
-  const GrowthProgress left = MeasureGrowth(seen);
-  if (!findings.empty() || left.placement_groups_left + left.metadata_groups_left == 0) {
-    return findings;
+  std::vector<HealthFinding> findings;
+  // While the Standard pool waits, its finding says that the cluster needs its first host.
+  if (!waiting.contains(Pool()) && left.placement_groups_left + left.metadata_groups_left > 0) {
+    findings.push_back(SpreadingFinding(seen, left));
   }
-  // The groups of a code for one host all stay until the rewrite has ended.
-  const bool is_rewritten =
-      !map.widenings().empty() && std::ranges::any_of(map.placement_groups(), HasOneHostCode);
-  const std::string of_data =
-      is_rewritten ? absl::StrCat("file data is rewritten (", StageOfWidening(seen.widening), "),")
-                   : absl::StrCat(left.placement_groups_left, " of ",
-                                  Counted(left.placement_groups, "placement group"));
-  return {RiskNote(absl::StrCat(
-      "Spreading over three zones: ", of_data, " and ",
-      Counted(left.metadata_groups_left, "metadata group"),
-      " are left. Until then, the cluster does not survive the loss of its first host."))};
+  for (const auto& [pool, finding] : waiting) findings.push_back(finding);
+  return findings;
 }
 
 }  // namespace openefs::control

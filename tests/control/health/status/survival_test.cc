@@ -108,6 +108,25 @@ TEST_CASE("status: a code for one host stays until its data fits on three zones"
   CheckStatusSays(scene, DataSafety::kAtRisk, "Pool standard stays on the first host");
 }
 
+TEST_CASE("status: a pool that cannot spread does not hide what still spreads") {
+  Scene scene;
+  scene.BeginOnOneHost(1, 3);
+  pb::PlacementGroup& cold = *scene.state.mutable_map()->add_placement_groups();
+  cold = scene.state.map().placement_groups(0);
+  cold.set_id(cold.id() | 1 << 14);
+  for (const NodeId id : {2, 3}) scene.Data(id).set_storage_classes(1);
+  const auto reason = [&] { return JudgeCluster(scene).data_reason; };
+
+  CHECK_THAT(reason(), Catch::Contains("Spreading over three zones: 1 of 2 placement groups"));
+  CheckStatusSays(scene, DataSafety::kAtRisk, "Pool ia does not survive the loss of a host");
+  for (const NodeId id : {2, 3}) {
+    scene.state.mutable_map()->mutable_placement_groups(0)->add_node_ids(id);
+  }
+  CHECK_THAT(reason(), Catch::Contains("0 of 2 placement groups and 2 metadata groups are left"));
+  scene.leaders = Scene().leaders;
+  CHECK_THAT(reason(), Catch::StartsWith("Pool ia does not survive the loss of a host"));
+}
+
 TEST_CASE("status: spreading shows how far the rewrite has got") {
   Scene scene;
   GiveOwnDisks(scene.BeginOnOneHost(3, 3), pb::RS_2_1_ONE_HOST);
